@@ -38,7 +38,7 @@ public final class SendLoop<R> {
     CLOSED
   }
 
-  /** The work of a pass. */
+  /** The work of a pass, which must not throw. */
   public interface Pass<R> {
     void send(R reader);
 
@@ -75,7 +75,10 @@ public final class SendLoop<R> {
     releaseReader();
   }
 
-  /** Takes ownership of the reader. Call on a new loop, or once the transfer has ended. */
+  /**
+   * Takes ownership of the reader, unless this throws. Call on a new loop, or once the transfer has
+   * ended.
+   */
   public void enterBacklog(R from) {
     enter(State.BACKLOG);
     reader = from;
@@ -83,7 +86,14 @@ public final class SendLoop<R> {
   }
 
   private void enter(State next) {
-    state.updateAndGet(now -> now == State.CLOSED ? now : next);
+    state.updateAndGet(now -> {
+      if (now == State.CLOSED) {
+        return now;
+      }
+      boolean hasOtherSource = now == State.NEW || (now == State.FILES) != (next == State.FILES);
+      Check.that(hasOtherSource, "a sender cannot change from %s to %s", now, next);
+      return next;
+    });
   }
 
   public void reachedEnd() {

@@ -168,10 +168,11 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   }
 
   @Override
-  public MasterLink.StreamSink openStream(MasterLink from) throws InterruptedException {
+  public MasterLink.StreamSink openStream(MasterLink from, long offset)
+      throws InterruptedException {
     StreamPace.Master millrace =
         from.isSynchronous() ? StreamPace.Master.LEADER : StreamPace.Master.MILLRACE;
     StreamPace.Master master = vetting.isMillrace(from) ? millrace : StreamPace.Master.STOCK;
-    return executor.call(() -> queue.open(from, master));
+    return executor.call(() -> queue.open(from, master, offset));
   }
 }

@@ -12,6 +12,7 @@ import dev.millrace.engine.following.age.AgeWatch;
 import dev.millrace.engine.following.delay.Delay;
 import dev.millrace.engine.following.delay.DelayedApply;
 import dev.millrace.engine.following.link.CurrentLink;
+import dev.millrace.engine.following.link.LinkState;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.PositionProbe;
 import dev.millrace.engine.following.queue.MasterStreamQueue;
@@ -108,7 +109,7 @@ final class MasterFacts {
   }
 
   private void writeLink(InfoWriter out, ReplicaOf master, MasterLink link) {
-    boolean syncing = link.state() == MasterLink.State.SYNC;
+    boolean syncing = link.state() == LinkState.SYNC;
     out.field("master_host", master.host());
     out.field("master_port", master.port());
     out.field("master_link_status", current.isConnected() ? "up" : "down");

@@ -28,6 +28,7 @@ public final class StreamBatch extends RequestBuffer {
   private int next;
   private int end;
   private long bytes;
+  private long start;
   private @Nullable IOException failure;
 
   public StreamBatch() {
@@ -128,6 +129,16 @@ public final class StreamBatch extends RequestBuffer {
       index = endOfUnit(index);
     }
     return index;
+  }
+
+  /** Records how many bytes of its source precede this batch. */
+  public void startsAt(long position) {
+    start = position;
+  }
+
+  /** How many bytes of its source precede the next command. */
+  public long nextPosition() {
+    return start + bytes - bytesUpTo(end);
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.millrace.engine.replication;
 import dev.millrace.aof.zstd.FrameEncoder;
 import dev.millrace.backlog.BacklogReader;
 import dev.millrace.backlog.BlockSlice;
+import dev.millrace.backlog.Check;
 import dev.millrace.backlog.SendLoop;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.replication.transfer.LinkCompression;
@@ -45,7 +46,20 @@ final class BacklogPass implements SendLoop.Pass<BacklogReader> {
 
   @Override
   public void send(BacklogReader from) {
+    try {
+      fillWindow(from);
+    } catch (RuntimeException | AssertionError defect) {
+      sender.failByDefect(defect);
+    }
+  }
+
+  private void fillWindow(BacklogReader from) {
     long start = from.offset();
+    Check.that(
+        start == sender.sentOffset(),
+        "the stream was sent up to offset %d, but would continue at %d",
+        sender.sentOffset(),
+        start);
     long end = sender.sendLimit(feeds.feeder().limit());
     boolean reachedEnd = false;
     while (window == Window.OPEN && connection.isBelow(feeds.windowBytes())) {

@@ -8,8 +8,6 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Notifies each {@link ReplicaSender} when the replication stream has grown. This class copies and
@@ -25,8 +23,6 @@ import org.slf4j.LoggerFactory;
  * Order}.
  */
 public final class Feeder implements EventHandler<StreamEvent>, ReplyOrder.Recipients {
-  private static final Logger LOG = LoggerFactory.getLogger(Feeder.class);
-
   /** Whether replicas get stream data immediately or only after the journal has written it. */
   enum Order {
     AT_ONCE,
@@ -130,9 +126,8 @@ public final class Feeder implements EventHandler<StreamEvent>, ReplyOrder.Recip
     for (ReplicaSender sender : senders) {
       try {
         sender.streamGrew();
-      } catch (RuntimeException | AssertionError e) {
-        LOG.error("Unexpected error while sending the replication stream", e);
-        sender.fail("an unexpected error occurred");
+      } catch (RuntimeException | AssertionError defect) {
+        sender.failByDefect(defect);
       }
     }
   }

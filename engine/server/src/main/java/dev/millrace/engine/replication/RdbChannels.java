@@ -102,7 +102,7 @@ final class RdbChannels {
 
   /** Asks a replica to request the base over a second connection. */
   void offerChannel(Replica main, ReplicaSender sender) {
-    main.state(Replica.State.WAIT_CHANNEL);
+    main.enter(Replica.State.WAIT_CHANNEL);
     sender.sendLine("+RDBCHANNELSYNC " + main.client().id() + "\r\n");
   }
 
@@ -165,14 +165,14 @@ final class RdbChannels {
       sendWithoutKeys(channel, sender, announcement);
       return;
     }
-    channel.state(Replica.State.WAIT_BASE);
+    channel.enter(Replica.State.WAIT_BASE);
     sender.keepalive().start();
     fullSyncs.request(new BaseRequest(channel, sender, announcement), rest);
   }
 
   /** Serves {@code redis-cli --functions-rdb}. The RDB is small and needs no snapshot. */
   private void sendWithoutKeys(Replica channel, ReplicaSender sender, Announcement announcement) {
-    channel.state(Replica.State.SEND_BASE);
+    channel.enter(Replica.State.SEND_BASE);
     long offset = backlog.held().end();
     byte[] rdb =
         channel.wantedPart() == Replica.Part.FUNCTIONS
@@ -213,7 +213,7 @@ final class RdbChannels {
       }
       // Start the stream at the snapshot's offset. The caller has already protected the AOF from
       // deletion from that offset on (law L4).
-      main.state(Replica.State.SEND_BASE_AND_STREAM);
+      main.enter(Replica.State.SEND_BASE_AND_STREAM);
       feeder.add(stream);
       stream.start(backlog.openReader(offset), offset);
     }
@@ -224,7 +224,7 @@ final class RdbChannels {
         base.close();
         return;
       }
-      channel.state(Replica.State.sending(base));
+      channel.enter(Replica.State.sending(base));
       Replica main = channel.main();
       ResyncAudit.Entry resync = replica().resync();
       if (resync != null) {
@@ -246,7 +246,7 @@ final class RdbChannels {
 
     @Override
     public void completed(long bytesToSend) {
-      channel.state(Replica.State.SEND_BASE);
+      channel.enter(Replica.State.SEND_BASE);
       ResyncAudit.Entry resync = replica().resync();
       if (resync != null) {
         resync.recordBaseBytes(bytesToSend);

@@ -9,6 +9,7 @@ import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.persistence.GrowingBase;
 import dev.millrace.engine.replication.transfer.BaseFile;
 import java.util.EnumSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +50,18 @@ public final class Replica {
 
     static State sending(BaseFile base) {
       return base.growing() == null ? SEND_BASE : SEND_GROWING_BASE;
+    }
+
+    boolean mayFollow(State previous) {
+      return switch (this) {
+        case HANDSHAKE -> false;
+        case WAIT_CHANNEL, WAIT_BASE -> previous == HANDSHAKE;
+        case SEND_GROWING_BASE -> previous == WAIT_BASE;
+        case SEND_BASE -> previous == HANDSHAKE || previous.awaitsBase();
+        case SEND_BASE_AND_STREAM -> previous == HANDSHAKE || previous == WAIT_CHANNEL;
+        case ONLINE ->
+            previous == HANDSHAKE || previous == SEND_BASE || previous == SEND_BASE_AND_STREAM;
+      };
     }
 
     /** Whether the replica depends on a snapshot that has not ended. */
@@ -143,8 +156,15 @@ public final class Replica {
     return state;
   }
 
-  void state(State value) {
-    this.state = value;
+  /** An illegal change ends the link. Call once the replica has its sender. */
+  void enter(State next) {
+    if (next.mayFollow(state)) {
+      state = next;
+    } else {
+      Objects.requireNonNull(sender)
+          .failByDefect(
+              new AssertionError("a replica cannot change from " + state + " to " + next));
+    }
   }
 
   /** The replica's announced client port, or 0. */

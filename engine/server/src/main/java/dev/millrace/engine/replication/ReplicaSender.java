@@ -230,20 +230,25 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
       bytes(Envelope.STREAM.bytes());
     }
     if (from != null) {
-      follow(from);
+      follow(from, offset);
       return;
     }
     handToTransfer(null, offset);
   }
 
   /**
-   * Starts sending from the backlog at the reader's offset. Called by the executor, or by a
-   * transfer thread that has caught up.
+   * Continues at {@code offset} from the backlog. Called by the executor, or by a transfer thread
+   * that has caught up.
    */
-  private void follow(BacklogReader from) {
-    handedOffset = from.offset();
-    sentOffset = from.offset();
-    loop.enterBacklog(from);
+  private void follow(BacklogReader from, long offset) {
+    handedOffset = offset;
+    sentOffset = offset;
+    try {
+      loop.enterBacklog(from);
+    } catch (AssertionError defect) {
+      from.close();
+      failByDefect(defect);
+    }
   }
 
   /**
@@ -348,7 +353,12 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
 
   private void handToTransfer(@Nullable BaseDelivery base, long offset) {
     sentOffset = offset;
-    loop.enterFiles();
+    try {
+      loop.enterFiles();
+    } catch (AssertionError defect) {
+      // The transfer finds the sender closed, and releases the base.
+      failByDefect(defect);
+    }
     // Pin the AOF now, so that this offset is not deleted before the transfer starts (law L3).
     SegmentedLog open = feeds.log().log();
     Pin pin = base != null ? base.file().pin() : open == null ? null : open.pinForReader(offset);
@@ -392,7 +402,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
 
   @Override
   public void caughtUp(BacklogReader from) {
-    follow(from);
+    follow(from, sentOffset);
     listener.caughtUp(this);
   }
 
@@ -415,6 +425,16 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
       LOG.warn("Disconnecting replica {}: {}", connection.remoteAddress(), reason);
       listener.failed(this, reason);
     }
+  }
+
+  @Override
+  public void failByDefect(Throwable defect) {
+    LOG.error(
+        "Disconnecting replica {} after an internal error; please report it",
+        connection.remoteAddress(),
+        defect);
+    listener.failed(this, "an internal error occurred");
+    close();
   }
 
   @Override

@@ -205,11 +205,11 @@ final class Resyncs {
         longReplays.resumed(replica, stream.offset() - start);
       }
       partialOkCount++;
-      replica.state(Replica.State.ONLINE);
+      replica.enter(Replica.State.ONLINE);
       master.acknowledged(replica, start, -1, psync.nowMillis());
     } else {
       // Not a real partial resync: this PSYNC belongs to a dual-channel full sync.
-      replica.state(Replica.State.SEND_BASE_AND_STREAM);
+      replica.enter(Replica.State.SEND_BASE_AND_STREAM);
     }
     feeds.feeder().add(sender);
     boolean isInMemory = decision.outcome() == ResyncDecision.Outcome.FROM_BACKLOG;
@@ -239,7 +239,7 @@ final class Resyncs {
     sender.sendLine(
         "+FULLRESYNC " + master.history().id() + " " + offset + "\r\n$" + emptyRdb.length + "\r\n");
     sender.bytes(emptyRdb);
-    replica.state(Replica.State.ONLINE);
+    replica.enter(Replica.State.ONLINE);
     master.acknowledged(replica, offset, -1, nowMillis);
     feeds.feeder().add(sender);
     sender.start(feeds.backlog().openReader(offset), offset);
@@ -366,7 +366,7 @@ final class Resyncs {
   private void fullSync(
       Replica replica, ReplicaSender sender, boolean announced, @Nullable BaseFile rest) {
     countUnlessResumed(rest);
-    replica.state(Replica.State.WAIT_BASE);
+    replica.enter(Replica.State.WAIT_BASE);
     sender.keepalive().start();
     fullSyncs.request(
         new FullSyncs.Waiter() {
@@ -389,7 +389,7 @@ final class Resyncs {
               base.close();
               return;
             }
-            replica.state(Replica.State.sending(base));
+            replica.enter(Replica.State.sending(base));
             ResyncAudit.Entry resync = replica.resync();
             if (resync != null) {
               resync.recordBase(base);
@@ -405,7 +405,7 @@ final class Resyncs {
 
           @Override
           public void completed(long bytesToSend) {
-            replica.state(Replica.State.SEND_BASE);
+            replica.enter(Replica.State.SEND_BASE);
             ResyncAudit.Entry resync = replica.resync();
             if (resync != null) {
               resync.recordBaseBytes(bytesToSend);

@@ -12,7 +12,7 @@ public final class AttachedReplicas {
   /** Attaches a replica that has acknowledged {@code offset}. */
   public void attach(Client client, long offset) {
     Replica replica = all.of(client);
-    replica.state(Replica.State.ONLINE);
+    replica.enter(Replica.State.ONLINE);
     all.attach(replica);
     acknowledge(client, offset);
   }

@@ -4,6 +4,7 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.engine.cluster.migration.TargetNode.Source;
 import dev.millrace.engine.cluster.state.Handoffs;
 import dev.millrace.engine.cluster.state.Handoffs.Outcome;
+import dev.millrace.engine.following.link.LinkState;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.MasterLinkSettings;
 import dev.millrace.engine.replication.transfer.ReplicationCounters;
@@ -195,7 +196,7 @@ final class Move implements Runnable {
     // Wait until the link is up and the source's snapshot is copied. Offsets cannot be compared
     // before that, because the applied offset may still belong to a previous source master.
     if (!open.isConnected() || !feed.hasBase()) {
-      if (open.state() == MasterLink.State.SYNC) {
+      if (open.state() == LinkState.SYNC) {
         retries.progressed(nowMillis());
       }
       task.stage(feed.hasBase() ? Stage.FOLLOWING : Stage.COPYING);

@@ -181,7 +181,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
   }
 
   @Override
-  public MasterLink.StreamSink openStream(MasterLink link) {
+  public MasterLink.StreamSink openStream(MasterLink link, long offset) {
     return (bytes, length) -> apply(link, bytes, length);
   }
 

@@ -32,8 +32,17 @@ final class LinkLoss {
     return reason;
   }
 
+  /** Logs a bug, such as a broken invariant. */
+  void reportDefect(ReplicaOf master, AssertionError defect) {
+    reason = "an internal error occurred";
+    LOG.error(
+        "Dropping the link to master {} after an internal error; please report it",
+        master.text(),
+        defect);
+  }
+
   /** Logs the failure with Redis's wording, which operators search for. */
-  void report(ReplicaOf master, MasterLink.State state, Exception failure) {
+  void report(ReplicaOf master, LinkState state, Exception failure) {
     String what = "Replication error with master";
     if (failure instanceof SocketTimeoutException) {
       what =
@@ -44,7 +53,7 @@ final class LinkLoss {
                     + " 'repl-timeout' parameter in redis.conf to a larger value.";
             case CONNECTED -> "MASTER timeout: no data nor PING received...";
           };
-    } else if (state == MasterLink.State.CONNECTED) {
+    } else if (state == LinkState.CONNECTED) {
       what = "Connection with master lost.";
     }
     String localReason = closeReason;

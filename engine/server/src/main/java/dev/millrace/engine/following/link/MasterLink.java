@@ -21,13 +21,6 @@ import org.slf4j.LoggerFactory;
  * required, and then passes the replication stream to the executor. It reconnects whenever the
  * connection breaks.
  *
- * <pre>
- *   CONNECT → CONNECTING → HANDSHAKE ─┬─ +CONTINUE ──────────────────────────────┬→ CONNECTED
- *                                     ├─ +FULLRESYNC → SYNC (received, installed) ┤
- *                                     └─ +RDBCHANNELSYNC, +DUALCHANNELSYNC → SYNC ┘
- *                    (RDB on a second connection while the stream is buffered)
- * </pre>
- *
  * <p>While the executor is behind, reading stops, which applies TCP backpressure to the master (law
  * L7).
  *
@@ -36,21 +29,6 @@ import org.slf4j.LoggerFactory;
 public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   /** The most bytes of the replication stream that are read at once. */
   public static final int CHUNK_BYTES = 128 << 10;
-
-  /** The connection state. */
-  public enum State {
-    CONNECT("connect"),
-    CONNECTING("connecting"),
-    HANDSHAKE("handshake"),
-    SYNC("sync"),
-    CONNECTED("connected");
-
-    private final String word;
-
-    State(String word) {
-      this.word = word;
-    }
-  }
 
   /**
    * The replication ID and offset to request in PSYNC.
@@ -131,8 +109,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
       return null;
     }
 
-    /** Called when the replication stream begins, after a partial resync or a full sync. */
-    StreamSink openStream(MasterLink link) throws InterruptedException;
+    /** Called when the replication stream begins at {@code offset}, after any kind of resync. */
+    StreamSink openStream(MasterLink link, long offset) throws InterruptedException;
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(MasterLink.class);
@@ -152,7 +130,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
 
   // True if this link was created for FAILOVER and its peer has not replied to PSYNC FAILOVER yet.
   private volatile boolean failover;
-  private volatile State state = State.CONNECT;
+  private volatile LinkState state = LinkState.CONNECT;
   private volatile boolean closed;
   private volatile @Nullable MasterConnection connection;
 
@@ -178,6 +156,9 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   // replication stream is corrupt, and we have already applied part of the corrupt frame (law L5).
   // Link thread only.
   private boolean needsFullSync;
+
+  // Where the master's stream begins on this connection. Link thread only.
+  private long streamOffset;
 
   /** Creates an unconnected link; call {@link #start} to connect. */
   public MasterLink(
@@ -222,23 +203,23 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     return failover;
   }
 
-  public State state() {
+  public LinkState state() {
     return state;
   }
 
   @Override
   public String stateName() {
-    return state.word;
+    return state.word();
   }
 
   @Override
   public boolean isConnected() {
-    return state == State.CONNECTED;
+    return state == LinkState.CONNECTED;
   }
 
   @Override
   public long silentNanos() {
-    boolean linked = state == State.CONNECTED || state == State.SYNC;
+    boolean linked = state == LinkState.CONNECTED || state == LinkState.SYNC;
     return linked && hasReceivedData ? environment.nanoTime() - lastIoNanos : -1;
   }
 
@@ -248,7 +229,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
 
   /** The connection's endpoints, or null unless the link is connected. */
   public @Nullable LinkEnds endpoints() {
-    return state == State.CONNECTED ? endpoints : null;
+    return state == LinkState.CONNECTED ? endpoints : null;
   }
 
   @Override
@@ -363,20 +344,22 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
         replicate();
       } catch (IOException | RuntimeException e) {
         needsFullSync |=
-            state == State.CONNECTED
+            state == LinkState.CONNECTED
                 && e instanceof UndecodableException corrupt
                 && corrupt.taintsEarlierBytes();
         if (!closed) {
           loss.report(master, state, e);
         }
+      } catch (AssertionError defect) {
+        loss.reportDefect(master, defect);
       } catch (InterruptedException e) {
         break;
       } finally {
-        wasConnected = state == State.CONNECTED;
+        wasConnected = state == LinkState.CONNECTED;
         if (wasConnected) {
           history.lost();
         }
-        state = State.CONNECT;
+        state = LinkState.CONNECT;
         disconnect();
         connection = null;
         channel.closeStreamAhead();
@@ -420,14 +403,14 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   }
 
   private void replicate() throws IOException, InterruptedException {
-    state = State.CONNECTING;
+    state = state.to(LinkState.CONNECTING);
     legacySync = false;
     try (MasterConnection conn = connect()) {
       connection = conn;
       if (closed) {
         return;
       }
-      state = State.HANDSHAKE;
+      state = state.to(LinkState.HANDSHAKE);
       withoutDataset = MasterHandshake.perform(conn, settings, follower.resumer() != null);
       datasets.offerResumption(conn);
       StreamInput input = new StreamInput(conn::read, conn.hasOfferedZstd());
@@ -435,7 +418,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
       if (!resync(conn, input)) {
         return;
       }
-      try (StreamSink sink = follower.openStream(this)) {
+      try (StreamSink sink = follower.openStream(this, streamOffset)) {
         StreamAhead buffered = channel.streamAhead();
         if (buffered != null) {
           buffered.stopBuffering();
@@ -460,10 +443,10 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
    * once the buffer is drained. Until then, the replica is still out of date.
    */
   private void connected(MasterConnection conn) {
-    if (state != State.CONNECTED) {
+    if (state != LinkState.CONNECTED) {
       endpoints = conn.endpoints();
       history.up();
-      state = State.CONNECTED;
+      state = state.to(LinkState.CONNECTED);
       LOG.info("replicating from master {}:{}", master.host(), master.port());
       // After a diskless sync, the master waits for this ACK before it starts streaming.
       acks.sendSoon();
@@ -505,6 +488,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
         LOG.info(
             "Successful partial resynchronization with master. Continuing at offset {}",
             position.offset());
+        streamOffset = position.offset();
         follower.onPartialResync(this, id);
         return true;
       }
@@ -552,8 +536,9 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
 
   private void receiveFullSync(MasterConnection conn, DatasetPoint point)
       throws IOException, InterruptedException {
-    state = State.SYNC;
+    state = state.to(LinkState.SYNC);
     datasets.receive(conn, point);
+    streamOffset = point.offset();
     needsFullSync = false;
   }
 
@@ -580,9 +565,9 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
       MasterConnection conn = connection;
       if (conn != null) {
         try {
-          if (state == State.CONNECTED && !legacySync) {
+          if (state == LinkState.CONNECTED && !legacySync) {
             conn.send(acks.command());
-          } else if (state == State.SYNC) {
+          } else if (state == LinkState.SYNC) {
             conn.keepAlive();
           }
         } catch (IOException e) {

@@ -6,6 +6,7 @@ import dev.millrace.engine.core.CatchUp;
 import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.following.delay.Delay;
 import dev.millrace.engine.following.link.CurrentLink;
+import dev.millrace.engine.following.link.LinkState;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.stream.MasterStream;
 import dev.millrace.engine.following.stream.StreamPipe;
@@ -47,6 +48,9 @@ public final class MasterStreamQueue implements Slice, AutoCloseable {
   private final Runnable onReady;
   private @Nullable StreamPipe pipe;
 
+  /** The master's offset of the pipe's first byte. */
+  private long pipeOffset;
+
   /** When the pipe ceased to be empty. Set by the link's thread. */
   private volatile long waitingSinceNanos = NOT_WAITING;
 
@@ -85,13 +89,14 @@ public final class MasterStreamQueue implements Slice, AutoCloseable {
     this.clients = clients;
   }
 
-  /** Opens the pipe for a connection on which the replication stream begins. */
-  public StreamPipe open(MasterLink from, StreamPace.Master master) {
+  /** Opens the pipe for a connection on which the replication stream begins at {@code offset}. */
+  public StreamPipe open(MasterLink from, StreamPace.Master master, long offset) {
     StreamPipe opened = pipes.fromMaster(delay.isOn(), onReady);
     if (link.is(from)) {
       close();
       pipe = opened;
-      boolean isFull = from.state() == MasterLink.State.SYNC;
+      pipeOffset = offset;
+      boolean isFull = from.state() == LinkState.SYNC;
       pace.begin(master, isFull ? CatchUp.Resync.FULL : CatchUp.Resync.PARTIAL);
     } else {
       opened.discard();
@@ -172,11 +177,17 @@ public final class MasterStreamQueue implements Slice, AutoCloseable {
     StreamBatch batch = Objects.requireNonNull(source.peek());
     MasterLink from = Objects.requireNonNull(link.get());
     long before = stream.offset();
+    if (dropsLinkAtGap(from, batch)) {
+      return;
+    }
     try {
       if (delay.isOn()) {
         delay.journal(batch);
       } else {
         applier.apply(batch, batch.end());
+      }
+      if (dropsLinkAtGap(from, batch)) {
+        return;
       }
       source.removeIfApplied();
       reportWait(from);
@@ -192,6 +203,25 @@ public final class MasterStreamQueue implements Slice, AutoCloseable {
       LOG.error("dropping the link to the master: {}", e.getMessage());
       disconnect(from, e);
     }
+  }
+
+  /**
+   * Checks that our stream ends where the master's next command begins (law L1). Otherwise our
+   * offset no longer describes the dataset, so the link must not resume from it (law L5).
+   */
+  private boolean dropsLinkAtGap(MasterLink from, StreamBatch batch) {
+    long expected = pipeOffset + batch.nextPosition();
+    if (stream.offset() == expected) {
+      return false;
+    }
+    String gap = "our stream ends at offset " + stream.offset() + " instead of " + expected;
+    LOG.error(
+        "Dropping the link to the master after an internal error; please report it. A full sync follows",
+        new AssertionError(gap));
+    condition.diverged();
+    close();
+    from.disconnect(gap);
+    return true;
   }
 
   private void reportWait(MasterLink to) {

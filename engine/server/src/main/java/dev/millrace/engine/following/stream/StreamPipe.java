@@ -62,6 +62,10 @@ public final class StreamPipe implements MasterLink.StreamSink {
   private @Nullable TransactionHead head;
   private int checked;
   private int whole;
+  private long receivedBytes;
+
+  /** How many received bytes precede the current batch and its head. */
+  private long passedBytes;
 
   // Guarded by this.
   private final ArrayDeque<StreamBatch> ready = new ArrayDeque<>();
@@ -86,6 +90,8 @@ public final class StreamPipe implements MasterLink.StreamSink {
     if (batch == null) {
       return;
     }
+    receivedBytes += length;
+    batch.startsAt(passedBytes);
     IOException failure = null;
     try {
       batch.append(bytes, 0, length);
@@ -97,7 +103,9 @@ public final class StreamPipe implements MasterLink.StreamSink {
         }
         return;
       }
-      current = continuationOf(batch, whole);
+      StreamBatch next = continuationOf(batch, whole);
+      current = next;
+      passedBytes = receivedBytes - next.filled();
     } catch (IOException | MemoryRefusedError | RuntimeException e) {
       failure =
           e instanceof IOException invalid

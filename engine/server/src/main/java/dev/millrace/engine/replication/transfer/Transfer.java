@@ -87,9 +87,12 @@ public final class Transfer implements TurnTaker {
     Wait wait;
     try {
       wait = work();
-    } catch (IOException | RuntimeException | AssertionError | OutOfMemoryError e) {
+    } catch (IOException | RuntimeException | OutOfMemoryError e) {
       cancel(FileErrors.of(e));
       return Wait.ENDED;
+    } catch (AssertionError defect) {
+      target.failByDefect(defect);
+      wait = Wait.ENDED;
     }
     if (wait instanceof Wait.Ended) {
       end();

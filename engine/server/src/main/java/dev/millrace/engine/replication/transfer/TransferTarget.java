@@ -29,4 +29,7 @@ public interface TransferTarget extends TransferPeer {
   void caughtUp(BacklogReader reader);
 
   void fail(String reason);
+
+  /** Ends only this link, because of a bug such as a broken invariant. */
+  void failByDefect(Throwable defect);
 }

@@ -19,6 +19,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how bytes received from the master are queued and applied. */
 class MasterStreamQueueTest {
@@ -30,13 +32,13 @@ class MasterStreamQueueTest {
   @BeforeEach
   void follow() {
     parts.link.set(link);
-    pipe = queue.open(link, StreamPace.Master.MILLRACE);
+    pipe = queue.open(link, StreamPace.Master.MILLRACE, parts.stream.offset());
   }
 
   private void reconnect() {
     pipe.close();
     queue.restart();
-    pipe = queue.open(link, StreamPace.Master.MILLRACE);
+    pipe = queue.open(link, StreamPace.Master.MILLRACE, parts.stream.offset());
   }
 
   @AfterEach
@@ -142,6 +144,32 @@ class MasterStreamQueueTest {
     receive("NOTE again");
     queue.applyAll();
     assertThat(parts.applied).containsExactly("good", "again");
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {-1, 1})
+  void l5_aStreamThatBeginsAtAnotherOffsetShouldEndTheLinkUnapplied(long shift) {
+    pipe.close();
+    pipe = queue.open(link, StreamPace.Master.MILLRACE, parts.stream.offset() + shift);
+    receive("NOTE shifted");
+    queue.applyAll();
+
+    assertThat(parts.applied).isEmpty();
+    assertThat(parts.condition.isDiverged()).isTrue();
+  }
+
+  @Test
+  void l1_bytesThatTheMasterDidNotSendShouldEndTheLinkBeforeItsNextCommand() throws IOException {
+    receive("NOTE first");
+    queue.applyAll();
+    assertThat(parts.condition.isDiverged()).isFalse();
+
+    parts.apply(FollowerParts.bytes("NOTE foreign"));
+    receive("NOTE second");
+    queue.applyAll();
+
+    assertThat(parts.applied).containsExactly("first", "foreign");
+    assertThat(parts.condition.isDiverged()).isTrue();
   }
 
   @Test
