@@ -194,6 +194,46 @@ class EmptiedMasterTest {
         });
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void l5_aGreaterEpochDoesNotEndTheWaitForTheOperator(boolean hasWrites) {
+    play(
+        3,
+        3,
+        shard -> {
+          shard.leave(Absence.FROZEN);
+          shard.sleep(12);
+          shard.master.wipe();
+          shard.master.start();
+          if (hasWrites) {
+            shard.order(shard.master, "SET {a}order 1");
+          }
+          shard.comeBack(Absence.FROZEN);
+          shard.assertReplicaWaitsForTheOperator();
+
+          shard.order(shard.master, "CLUSTER BUMPEPOCH");
+
+          shard.assertReplicaWaitsForTheOperator();
+        });
+  }
+
+  @Test
+  void l5_aMasterThatHasLoadedAndWrittenNothingSucceedsNoDataWhateverItsEpoch() {
+    play(
+        3,
+        3,
+        shard -> {
+          shard.leave(Absence.STOPPED);
+          shard.order(shard.master, "CLUSTER BUMPEPOCH");
+          shard.sleep(12);
+          shard.master.wipe();
+          shard.master.start();
+          shard.comeBack(Absence.STOPPED);
+
+          shard.assertReplicaWaitsForTheOperator();
+        });
+  }
+
   @Test
   void aReplicaThatMovesToAnotherShardSavesNothing() {
     play(

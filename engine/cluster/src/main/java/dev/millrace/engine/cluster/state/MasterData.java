@@ -58,6 +58,8 @@ public final class MasterData {
   private enum Standing {
     /** It may have missed the writes that explain the master's dataset. */
     ABSENT,
+    /** The same, and a later change of the master's epoch cannot explain that dataset. */
+    REFUSING,
     /** It was current until the master's previous process ended. */
     WITNESS
   }
@@ -85,6 +87,7 @@ public final class MasterData {
   private OptionalLong syncedEpoch = OptionalLong.empty();
   private Finding finding = Finding.INTACT;
   private Standing standing = Standing.ABSENT;
+  private long foundMillis;
   private final MasterDowntime downtime = new MasterDowntime();
 
   /** The shard whose master this replica has followed since its start; empty if there is none. */
@@ -249,7 +252,7 @@ public final class MasterData {
     return switch (finding) {
       case INTACT, INCONCLUSIVE -> false;
       case BEHIND, DIVERGED -> isInSyncedEpoch();
-      case EMPTIED, BLANK -> isWitness() || isInSyncedEpoch();
+      case EMPTIED, BLANK -> standing != Standing.ABSENT || isInSyncedEpoch();
     };
   }
 
@@ -294,6 +297,9 @@ public final class MasterData {
     Node master = nodes.self().master();
     boolean wasLost = isLostByMaster();
     if (syncedEpoch.isPresent() && master != null && master.id().equals(masterId)) {
+      if (!finding.suggestsEmptyRestart()) {
+        foundMillis = world.now();
+      }
       // Clients may have refilled an emptied master, but only its IDs can show that the old data is
       // back.
       if (found != Finding.INCONCLUSIVE || !finding.suggestsEmptyRestart()) {
@@ -303,12 +309,23 @@ public final class MasterData {
         standing = Standing.ABSENT;
       } else if (wasCurrent(found == Finding.BLANK)) {
         standing = Standing.WITNESS;
+      } else if (standing == Standing.ABSENT && isUnexplainedByEpoch(master)) {
+        standing = Standing.REFUSING;
       }
     }
     if (isLostByMaster() && !wasLost) {
       LOG.warn("Master {} {}; refusing to sync with it", master, describeFinding());
     }
     return isLostByMaster();
+  }
+
+  /**
+   * A failover before the finding would explain it, but an epoch also grows when a slot moves. A
+   * replica that returns first reads delayed packets, so only a later one shows the epoch.
+   */
+  private boolean isUnexplainedByEpoch(Node master) {
+    return finding == Finding.BLANK
+        || (master.dataReceivedMillis - foundMillis >= DOUBT_MILLIS && isInSyncedEpoch());
   }
 
   /**
