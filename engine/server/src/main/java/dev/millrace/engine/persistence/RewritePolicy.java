@@ -6,9 +6,9 @@ import dev.millrace.engine.config.PersistenceSettings.PostponeRewrite;
  * Decides when an automatic AOF rewrite starts, when it waits, and how fast a snapshot runs. Pure
  * functions; docs/retention.md explains them to operators.
  *
- * <p>The invariant is that <em>a base is complete before the room runs out</em>. Its rules all use
- * {@link RewriteFacts#spareBytes}. A rewrite starts while twice the AOF's growth is spare, and is
- * paced to end before half of what was spare is used.
+ * <p>The invariant is that <em>a base is complete before the room runs out</em>. The rules for it
+ * use {@link RewriteFacts#spareBytes}. A rewrite starts while twice the AOF's growth is spare, and
+ * is paced to end before half of what was spare is used.
  */
 final class RewritePolicy {
   /** Segments or a lag below this part of a base are not worth a rewrite or a pause. */

@@ -145,6 +145,27 @@ class EarlierIdsTest {
 
   @Simulated
   @Test
+  void l5_underSentinelAReplicaWaitsIfItsMasterLoadsTheSameDumpAsAtItsPreviousStart()
+      throws IOException {
+    SimulatedServer master = SimulatedServer.start(RDB_ONLY);
+    SimulatedServer replica = SimulatedServer.start(master.replicaOf(), "appendonly no");
+    replica.awaitLink();
+    master.client().text("SET", "key", "old");
+    replica.awaitEqual(master);
+    byte[] dump = dumpOf(master);
+    restartFrom(dump, master);
+    master.client().text("SET", "key", "new");
+    replica.awaitEqual(master);
+    replica.client().text("MILLRACE", "GUARD", 600_000);
+
+    restartFrom(dump, master);
+
+    eventually(() -> replica.log().contains("waiting for a Sentinel"));
+    assertThat(replica.client().text("GET", "key")).isEqualTo("new");
+  }
+
+  @Simulated
+  @Test
   void l5_underSentinelAReplicaWaitsIfAStagingServerTakesItsMastersAddress() throws IOException {
     SimulatedServer master = SimulatedServer.start(RDB_ONLY);
     SimulatedServer replica = SimulatedServer.start(master.replicaOf());

@@ -48,7 +48,7 @@ final class LostData {
     if (replica.isDown || !replicaInfo.history().isKnown() || held <= 0 || kept >= held) {
       return false;
     }
-    if (replicaInfo.keys() > 0 && hasAnotherDataset(master, kept)) {
+    if (replicaInfo.keys() > 0 && hasAnotherDataset(master, replicaInfo, kept)) {
       return true;
     }
     if (masterInfo.keys() < 0 || replicaInfo.keys() < 0) {
@@ -63,14 +63,15 @@ final class LostData {
 
   /**
    * Whether the IDs show that the master has loaded something else than an earlier state of the
-   * replica's dataset.
+   * replica's dataset under its current ID. An older dump lacks all writes of a whole process.
    *
    * @param kept the offset up to which the two have the same writes; -1 if they share no ID
    */
-  private static boolean hasAnotherDataset(Master master, long kept) {
+  private static boolean hasAnotherDataset(Master master, InfoReport replica, long kept) {
     InfoReport report = master.report;
     if (kept >= 0) {
-      return report.history().formerEnd() - 1 > kept;
+      return report.history().formerEnd() - 1 > kept
+          || !report.historyIds().contains(replica.history().id());
     }
     // Redis and Valkey with an AOF keep their data through a restart, but drop their IDs.
     return !report.origin().mayHaveLostIds()

@@ -215,6 +215,19 @@ class LostDataTest {
   }
 
   @Test
+  void shouldReplaceAMasterThatHasLoadedTheSameDumpAsAtItsPreviousStart() {
+    String loaded =
+        "master_replid2:%s second_repl_offset:101 ".formatted("d".repeat(40)).replace(" ", "\r\n")
+            + "# Keyspace\r\ndb0:keys=1000\r\n";
+    List.of(master, full, emptied).forEach(server -> server.extraInfo = loaded);
+    world.advance(11_000);
+    restartMaster("b".repeat(40), 100);
+    world.advance(2_000);
+
+    assertThat(world.events).contains(LOST);
+  }
+
+  @Test
   void shouldWaitUntilTheMasterHasLoadedItsData() {
     master.extraInfo = "loading:1\r\n";
     restartMaster("b".repeat(40), 0);

@@ -78,8 +78,8 @@ public final class LostMaster {
     if (succession == Succession.CONTINUES || keyspace.size() == 0) {
       return null;
     }
-    if (keepsIds && succession == Succession.UNRELATED) {
-      refuse(from, ANOTHER_DATASET + " (no replication ID is shared)");
+    if (keepsIds && master.history().validUpTo(store.position().history().id()) < 0) {
+      refuse(from, ANOTHER_DATASET + " (it does not know this replica's replication ID)");
     } else if (succession == Succession.BRANCHED
         && !master.isReplica()
         && from.history().outageMillis() < failoverWaitMillis) {
