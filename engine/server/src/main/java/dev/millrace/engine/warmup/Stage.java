@@ -41,7 +41,7 @@ final class Stage implements AutoCloseable {
     AOF(56, "replication"),
     REPLICATION(88, "");
 
-    /** The resident memory that the stage adds, as measured. */
+    /** An estimate of the resident memory that the stage adds. */
     final long bytes;
 
     /** What the part leaves out. */
