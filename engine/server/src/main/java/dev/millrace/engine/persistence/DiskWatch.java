@@ -1,6 +1,7 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.FsyncTimes;
+import dev.millrace.aof.Journal;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.Cooldown;
 import dev.millrace.backlog.Environment;
@@ -75,7 +76,16 @@ final class DiskWatch implements Periodic {
           lagMillis);
     }
     long stallNanos = pressure.currentStallNanos();
-    if (stall.check(stallNanos >= LONG_STALL_NANOS, nowMillis)) {
+    if (!stall.check(stallNanos >= LONG_STALL_NANOS, nowMillis)) {
+      return;
+    }
+    Journal journal = store.log().journal();
+    if (journal != null && journal.isPausedForBase()) {
+      LOG.warn(
+          "A rewrite needs the last free space of the AOF's volume: writers have been waiting for {} ms,"
+              + " while other commands are served. Use a larger volume, or raise snapshot-max-rate if it is set.",
+          millis(stallNanos));
+    } else {
       LOG.warn(
           "The disk is not keeping up: writers have been waiting for {} ms, while other commands are served."
               + " The last fsync took {} ms, and the durable offset lags by {} bytes and {} ms.",

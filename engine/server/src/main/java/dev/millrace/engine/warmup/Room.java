@@ -6,6 +6,7 @@ import dev.millrace.engine.config.SystemMemory;
 import dev.millrace.engine.net.Descriptors;
 import dev.millrace.engine.net.ProcessMemory;
 import java.io.IOException;
+import java.util.Optional;
 
 /** The memory and the file descriptors that the real server can spare. Reads procfs. */
 record Room(Config config) {
@@ -20,22 +21,38 @@ record Room(Config config) {
 
   /** Fails unless a stage may open. */
   void require(Stage.Part part) throws IOException {
-    if (!has(
-        part.bytes + COMPILER_BYTES + RESERVE_BYTES, STAGE_DESCRIPTORS + RESERVE_DESCRIPTORS)) {
-      throw new IOException("too little memory or too few file descriptors are left");
+    Optional<String> lack =
+        lackOf(
+            part.bytes + COMPILER_BYTES + RESERVE_BYTES, STAGE_DESCRIPTORS + RESERVE_DESCRIPTORS);
+    if (lack.isPresent()) {
+      throw new IOException(lack.get());
     }
   }
 
   /** Whether a stage may stay open. */
   boolean keepsReserve() {
-    return has(RESERVE_BYTES, RESERVE_DESCRIPTORS);
+    return lackOf(RESERVE_BYTES, RESERVE_DESCRIPTORS).isEmpty();
   }
 
-  private boolean has(long bytes, int descriptors) {
+  private Optional<String> lackOf(long bytes, int descriptors) {
     long maxmemory = config.memory.maxmemory.value();
     long resident = ProcessMemory.SYSTEM.residentBytes().orElse(0);
-    return (maxmemory == 0 || resident + bytes <= MemoryAdvice.processBytes(maxmemory))
-        && bytes <= SystemMemory.CURRENT.availableBytes()
-        && descriptors <= Descriptors.spare();
+    long advised = MemoryAdvice.processBytes(maxmemory);
+    String needs = "it needs " + (bytes >> 20) + " MB, ";
+    if (maxmemory != 0 && resident + bytes > advised) {
+      return Optional.of(
+          needs
+              + "and with this maxmemory the process should stay within "
+              + (advised >> 20)
+              + " MB");
+    }
+    long available = SystemMemory.CURRENT.availableBytes();
+    if (bytes > available) {
+      return Optional.of(
+          needs + "and the machine or container has " + (available >> 20) + " MB left");
+    }
+    return descriptors > Descriptors.spare()
+        ? Optional.of("it needs " + descriptors + " free file descriptors; raise ulimit -n")
+        : Optional.empty();
   }
 }

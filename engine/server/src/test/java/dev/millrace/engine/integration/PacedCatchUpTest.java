@@ -471,6 +471,20 @@ class PacedCatchUpTest {
 
   @Test
   @Simulated
+  void writersThatWaitForTheSpaceOfASlowBaseShouldBeExplainedInTheServerLog() {
+    SimulatedServer server = start(60 * MB, "rdbcompression no", "snapshot-max-rate 400kb");
+    server.client().text("SETRANGE", "zeros", 2 * MB, "x");
+    server.client().text("BGREWRITEAOF");
+
+    write(server, 60);
+
+    assertThat(server.log())
+        .contains("A rewrite needs the last free space")
+        .doesNotContain("The disk is not keeping up");
+  }
+
+  @Test
+  @Simulated
   void aReplicaThatOnlyReconnectsShouldNotWaitForItsBase() {
     SimulatedServer master = start();
     for (int i = 0; i < 600; i++) {
