@@ -776,6 +776,26 @@
                   <arg>-XDcompilePolicy=simple</arg>
                   <arg>--should-stop=ifError=FLOW</arg>
                   <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                  <!--
+                    Why each check is off:
+                      ArrayRecordComponent               keys and values are byte arrays, and records carry them without a copy
+                      ClassCanBeStatic                   style; only tests have such a class
+                      EffectivelyPrivate                 style; the modifier changes nothing
+                      EqualsGetClass                     style; getClass and instanceof are both accepted in equals
+                      FloatingPointLiteralPrecision      HyperLogLog's constant has more digits than a double holds, and is rounded
+                      LockNotBeforeTry                   a lock that is released at once waits for its holder, and needs no try
+                      LoopOverCharArray                  the copy of a string matters only on a hot path
+                      MissingImplementsComparable        a compareTo that is only called directly needs no interface
+                      MissingSummary                     style; a Javadoc comment may consist of tags
+                      NonApiType                         helpers of tests name TreeMap and TreeSet, and are not an API
+                      OperatorPrecedence                 style; bit arithmetic and conditions rely on Java's precedence
+                      RefactorSwitch                     style; a switch statement may return from its cases
+                      StatementSwitchToExpressionSwitch  style; both forms of switch are accepted
+                      StaticAssignmentOfThrowable        a CommandError has no stack trace, and is a constant so that errors allocate nothing
+                      StringConcatToTextBlock            tests spell out RESP, whose line ends are CRLF
+                      StringSplitter                     its remedy is Guava's Splitter; we use String.split
+                      UnnecessaryLambda                  a lambda in a field is allocated once, not for each call
+                  -->
                   <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.millrace -XepOpt:NullAway:AssertsEnabled=true -XepExcludedPaths:.*/generated-.*sources/.* -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -Xep:EqualsGetClass:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:EffectivelyPrivate:OFF -Xep:StaticAssignmentOfThrowable:OFF -Xep:UnusedVariable:ERROR -Xep:MissingOverride:ERROR -Xep:OperatorPrecedence:OFF -Xep:ArrayRecordComponent:OFF -Xep:RefactorSwitch:OFF -Xep:MissingImplementsComparable:OFF -Xep:StringConcatToTextBlock:OFF -Xep:FloatingPointLiteralPrecision:OFF -Xep:NonApiType:OFF -Xep:UnnecessaryLambda:OFF -Xep:LoopOverCharArray:OFF -Xep:ClassCanBeStatic:OFF -Xep:LockNotBeforeTry:OFF</arg>
                   <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
                   <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
