@@ -5,15 +5,18 @@ package dev.millrace.engine.command;
  * ClientScheduler} changes it.
  *
  * <pre>
- *   IDLE ──► DEFERRED ◄──► RUNNING ──► FINISHED ──► IDLE
- *                           ▲   │                    ▲
- *                           │   ▼                    │
- *                  RELEASED ◄─ a wait ──► UNBLOCKED ─┘
+ *            DEFERRED
+ *               ▲
+ *               ▼
+ *   IDLE ──► RUNNING ──────► FINISHED ──► IDLE
+ *            ▲     │                       ▲
+ *            │     ▼                       │
+ *    RELEASED ◄── a wait ──► UNBLOCKED ────┘
  * </pre>
  *
- * <p>A new batch skips {@link #DEFERRED} if no other client is deferred. The waits are {@link
- * #BLOCKED}, {@link #PAUSED}, {@link #UNREAD_REPLIES} and {@link #PREPARING}. Every state can end
- * in {@link #DISCONNECTED}.
+ * <p>The waits are {@link #BLOCKED}, {@link #PAUSED}, {@link #UNREAD_REPLIES} and {@link
+ * #PREPARING}; only the first can end in {@link #UNBLOCKED}. Every state can end in {@link
+ * #DISCONNECTED}.
  */
 public enum RunState {
   /** The executor holds no batch of this client. */
