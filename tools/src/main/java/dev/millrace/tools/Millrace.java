@@ -44,7 +44,7 @@ import picocli.CommandLine.Unmatched;
     footer = {
       "",
       "Try first:  ./millrace demo",
-      "Then:       ./millrace server --port 6379 --dir DIR --appendonly yes"
+      "Then:       ./millrace server --port 6379 --dir DIR"
     })
 public final class Millrace {
   private Millrace() {}
