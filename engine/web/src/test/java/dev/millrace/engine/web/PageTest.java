@@ -173,7 +173,7 @@ class PageTest {
                 "--disable-component-update",
                 "--disable-sync",
                 "--hide-scrollbars",
-                "--window-size=1000,1480",
+                "--window-size=1100,1500",
                 "--virtual-time-budget=3000",
                 "--user-data-dir=" + profile));
     if (System.getProperty("user.name").equals("root")) {
