@@ -107,6 +107,11 @@ public final class Device {
     return changesUntilHang < 0;
   }
 
+  /** Whether operations neither hang nor are delayed. They may fail. */
+  public boolean isPrompt() {
+    return !isHung() && slowdown == 1 && delays.isEmpty();
+  }
+
   /** Clears all faults. */
   public void repair() {
     failing.clear();

@@ -17,9 +17,11 @@ final class DiskChannel extends FileChannel {
   private final Mount mount;
   private final SimulatedDisk disk;
   private final RegularFile file;
+  private final String path;
   private long position;
 
-  DiskChannel(Mount mount, RegularFile file) {
+  DiskChannel(Mount mount, RegularFile file, String path) {
+    this.path = path;
     this.mount = mount;
     this.disk = mount.disk();
     this.file = file;
@@ -28,6 +30,11 @@ final class DiskChannel extends FileChannel {
 
   Mount mount() {
     return mount;
+  }
+
+  /** The path by which the file was opened. */
+  String path() {
+    return path;
   }
 
   RegularFile file() {

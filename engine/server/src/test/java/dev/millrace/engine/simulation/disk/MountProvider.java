@@ -103,7 +103,7 @@ final class MountProvider extends FileSystemProvider {
       file.truncate(0, disk().nowMillis());
       disk().recount();
     }
-    DiskChannel channel = new DiskChannel(mount, file);
+    DiskChannel channel = new DiskChannel(mount, file, path.toString());
     channel.position(options.contains(StandardOpenOption.APPEND) ? file.size() : 0);
     return channel;
   }

@@ -46,6 +46,16 @@ public final class SimulatedDisk {
     this.minFreeBytes = capacityBytes;
   }
 
+  /** The disk behind a file system that {@link #mount} has returned. */
+  public static SimulatedDisk of(FileSystem files) {
+    return ((Mount) files).disk();
+  }
+
+  /** The files that are open through this mount, by the paths that they had when opened. */
+  public List<String> pathsOpenIn(FileSystem files) {
+    return open.stream().filter(each -> each.mount().equals(files)).map(DiskChannel::path).toList();
+  }
+
   public Device device() {
     return device;
   }

@@ -91,6 +91,7 @@ final class BlockingSocket extends Socket {
       @Override
       public int read(byte[] into, int offset, int length) throws IOException {
         if (!socket.signal().await(socket::isReadable, readNanos)) {
+          network.readInVain(socket);
           throw new SocketTimeoutException("Read timed out");
         }
         return socket.read(ByteBuffer.wrap(into, offset, length));

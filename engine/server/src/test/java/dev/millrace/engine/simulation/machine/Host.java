@@ -1,5 +1,6 @@
 package dev.millrace.engine.simulation.machine;
 
+import java.util.Optional;
 import dev.millrace.backlog.StreamBounds;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.config.ServerArguments;
@@ -91,6 +92,11 @@ public final class Host {
     node = new Node(world, this, bounds, files, arguments);
     network = node.network;
     return node;
+  }
+
+  /** The latest server process, which may have ended. */
+  Optional<Node> node() {
+    return Optional.ofNullable(node);
   }
 
   /** Sets the replication stream's buffer sizes and limits, for servers started after this call. */

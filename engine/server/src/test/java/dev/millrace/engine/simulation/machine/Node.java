@@ -65,21 +65,26 @@ public final class Node {
       };
 
   final SimulatedNetwork network;
+  final Host host;
+  final FileSystem files;
+  final Program program;
   private final World world;
-  private final Program program;
   private final Environment environment;
   private final List<Runnable> whenEnded = new ArrayList<>();
   private @Nullable Server server;
   private @Nullable PluginContext context;
+  private @Nullable Audit audit;
   private OptionalInt exitStatus = OptionalInt.empty();
 
   Node(World world, Host host, StreamBounds bounds, FileSystem files, ServerArguments arguments) {
     this.world = world;
+    this.host = host;
+    this.files = files;
     this.network = new SimulatedNetwork(world, host);
     this.program = world.newProgram(host.name());
     this.environment = world.newEnvironment(host, program);
     Machine machine = new Machine(environment, network, MEMORY, bounds);
-    environment.newThread("main", () -> main(host, machine, files, arguments)).start();
+    environment.newThread("main", () -> main(machine, arguments)).start();
   }
 
   public boolean isRunning() {
@@ -156,7 +161,25 @@ public final class Node {
     }
   }
 
-  private void main(Host host, Machine machine, FileSystem files, ServerArguments arguments) {
+  /** Waits until the server has deleted all that has expired by now. Ends its disk's faults. */
+  public void auditExpiry() {
+    if (audit != null) {
+      audit.awaitExpiry();
+    }
+  }
+
+  /**
+   * Cuts all of the server's connections for good, and requires that it gives back what it has
+   * taken. The {@link World} does so at its end; call this before a last shutdown, which would hide
+   * a leak.
+   */
+  public void auditResources() {
+    if (audit != null) {
+      audit.awaitRest();
+    }
+  }
+
+  private void main(Machine machine, ServerArguments arguments) {
     Plugin observer =
         new Plugin() {
           @Override
@@ -182,6 +205,7 @@ public final class Node {
               Supervision.NONE,
               () -> exit(1),
               () -> environment.newThread("shutdown", this::stop).start());
+      audit = new Audit(world, this, server, config);
       host.starting(server);
       server.start();
     } catch (ConfigFileException e) {
@@ -199,6 +223,7 @@ public final class Node {
   private void stop() {
     try {
       Exit exit = Objects.requireNonNull(server).stop();
+      Objects.requireNonNull(audit).stopped();
       if (!exit.isClean()) {
         world.log(program, "ERROR " + exit.cause());
       }
@@ -223,6 +248,7 @@ public final class Node {
     exitStatus = status;
     server = null;
     context = null;
+    audit = null;
     program.end();
     network.close();
     whenEnded.forEach(Runnable::run);

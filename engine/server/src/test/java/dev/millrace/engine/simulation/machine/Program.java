@@ -54,6 +54,10 @@ final class Program {
     mappedBytesMax = Math.max(mappedBytesMax, mappedBytes);
   }
 
+  long mappedBytes() {
+    return mappedBytes;
+  }
+
   long mappedBytesMax() {
     return mappedBytesMax;
   }

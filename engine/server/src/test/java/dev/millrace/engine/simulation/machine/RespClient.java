@@ -53,6 +53,12 @@ public final class RespClient implements AutoCloseable {
     requests.flush();
   }
 
+  /** Sends these bytes as they are, such as a part of a request. */
+  public void sendRaw(String bytes) throws IOException {
+    requests.raw(bytes.getBytes(StandardCharsets.ISO_8859_1), 0, bytes.length());
+    requests.flush();
+  }
+
   /** Sends a pipeline with as few writes to the socket as possible. */
   public void sendAll(List<List<String>> commands) throws IOException {
     for (List<String> command : commands) {

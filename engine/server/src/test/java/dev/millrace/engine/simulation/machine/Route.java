@@ -10,6 +10,8 @@ import org.jspecify.annotations.Nullable;
 /** The simulated network link between two hosts. Its settings apply to both directions. */
 public final class Route {
   private static final long SECOND_NANOS = 1_000_000_000;
+  private static final int PACKET_BYTES_MIN = 1 << 10;
+  private static final int PACKET_BYTES_MAX = 16 << 10;
 
   final Set<SimulatedSocket> sockets = new LinkedHashSet<>();
   final Signal resumed;
@@ -111,6 +113,11 @@ public final class Route {
 
   int bufferBytes() {
     return bufferBytes;
+  }
+
+  /** Large packets save time, but a slow link must not look like one that is silent. */
+  int packetBytes() {
+    return Math.clamp(bytesPerSecond / 2, PACKET_BYTES_MIN, PACKET_BYTES_MAX);
   }
 
   long nanosFor(int bytes) {

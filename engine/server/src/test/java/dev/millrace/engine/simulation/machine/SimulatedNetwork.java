@@ -1,5 +1,6 @@
 package dev.millrace.engine.simulation.machine;
 
+import io.netty.util.NetUtil;
 import dev.millrace.engine.net.BindName;
 import dev.millrace.engine.net.Network;
 import dev.millrace.engine.net.transport.AcceptedSocket;
@@ -43,6 +44,8 @@ final class SimulatedNetwork implements Network {
   private final List<SimulatedSocket> sockets = new ArrayList<>();
 
   private final Map<Integer, Port> ports = new HashMap<>();
+  private boolean isUnplugged;
+  private long longestVainReadMillis;
 
   SimulatedNetwork(World world, Host host) {
     this.world = world;
@@ -101,6 +104,36 @@ final class SimulatedNetwork implements Network {
     sockets.forEach(SimulatedSocket::close);
   }
 
+  /** Resets all connections, and refuses new ones in both directions. */
+  void unplug() {
+    isUnplugged = true;
+    sockets.forEach(SimulatedSocket::resetBothEnds);
+  }
+
+  List<SimulatedSocket> openSockets() {
+    return sockets.stream().filter(socket -> !socket.isClosed()).toList();
+  }
+
+  /** The latest connection from this {@code ip:port}. */
+  SimulatedSocket acceptedFrom(String peer) {
+    return sockets.reversed().stream()
+        .filter(socket -> peer.equals(NetUtil.toSocketAddressString(socket.remote())))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /** Notes that a blocking read has timed out. */
+  void readInVain(SimulatedSocket socket) {
+    longestVainReadMillis = Math.max(longestVainReadMillis, socket.input.millis());
+  }
+
+  /** The longest silence at which a blocking read has timed out since the previous call. */
+  long takeLongestVainReadMillis() {
+    long longest = longestVainReadMillis;
+    longestVainReadMillis = 0;
+    return longest;
+  }
+
   SimulatedSocket connect(InetSocketAddress address, long timeoutNanos) throws IOException {
     Host to = address.getAddress().isLoopbackAddress() ? host : world.hostAt(address.getAddress());
     String addressBefore = to.address();
@@ -116,6 +149,9 @@ final class SimulatedNetwork implements Network {
     Port port = other == null ? null : other.ports.get(address.getPort());
     if (other == null || port == null || !to.address().equals(addressBefore)) {
       throw new ConnectException("Connection refused");
+    }
+    if (isUnplugged || other.isUnplugged) {
+      throw new NoRouteToHostException("No route to host");
     }
     SimulatedSocket near = new SimulatedSocket(world.scheduler, route, host, host.ephemeralPort());
     SimulatedSocket far = new SimulatedSocket(world.scheduler, route, to, address);

@@ -206,9 +206,14 @@ public final class SimulatedServer implements Peer, AutoCloseable {
     awaitCleanExit();
   }
 
-  /** Checks that the server can stop cleanly. A server that is not closed ends with its world. */
+  /**
+   * Checks that the server passes its {@link Audit} and can stop cleanly. A server that is not
+   * closed ends with its world.
+   */
   @Override
   public void close() {
+    runs.getLast().auditExpiry();
+    runs.getLast().auditResources();
     stop();
   }
 }

@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 
 /** One end of a simulated TCP connection. All methods are non-blocking. */
 public final class SimulatedSocket {
-  private static final int PACKET_BYTES_MAX = 16 << 10;
 
   private enum State {
     OPEN,
@@ -25,6 +24,12 @@ public final class SimulatedSocket {
 
   /** A packet in flight. If {@code bytes} is null, the packet closes the connection. */
   private record Packet(long dueNanos, @Nullable ByteBuffer bytes) {}
+
+  /** Since the process has read a byte. */
+  final Silence input;
+
+  /** Since the process has read or written a byte. */
+  final Silence traffic;
 
   private final Scheduler scheduler;
   private final Route route;
@@ -48,6 +53,8 @@ public final class SimulatedSocket {
     this.host = host;
     this.local = local;
     this.signal = new Signal(scheduler);
+    input = new Silence(host);
+    traffic = new Silence(host);
     route.sockets.add(this);
   }
 
@@ -130,6 +137,8 @@ public final class SimulatedSocket {
         arrived.removeFirst();
       }
     }
+    input.moved();
+    traffic.moved();
     boolean wasFull = !peer().isWritable();
     peer().unreadBytes -= into.position() - start;
     if (wasFull) {
@@ -150,10 +159,13 @@ public final class SimulatedSocket {
     }
     int taken = Math.clamp(route.bufferBytes() - unreadBytes, 0, from.remaining());
     unreadBytes += taken;
+    if (taken > 0) {
+      traffic.moved();
+    }
     observe(() -> tap.wrote(from.slice(from.position(), taken)));
     int delivered = route.deliveredBytes(this, from.slice(from.position(), taken));
-    for (int left = delivered; left > 0; left -= PACKET_BYTES_MAX) {
-      ByteBuffer bytes = ByteBuffer.allocate(Math.min(left, PACKET_BYTES_MAX));
+    for (int left = delivered; left > 0; left -= route.packetBytes()) {
+      ByteBuffer bytes = ByteBuffer.allocate(Math.min(left, route.packetBytes()));
       move(from, bytes, bytes.capacity());
       send(bytes.flip());
     }
@@ -177,6 +189,11 @@ public final class SimulatedSocket {
       send(null);
       changed();
     }
+  }
+
+  void resetBothEnds() {
+    reset();
+    peer().reset();
   }
 
   void reset() {

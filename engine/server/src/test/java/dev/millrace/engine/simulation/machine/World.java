@@ -31,8 +31,8 @@ public final class World {
   private static final long POLL_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
-   * The main task of a simulation. It runs on a simulated thread, so it may block. The simulation
-   * ends when the task returns.
+   * The main task of a simulation. It runs on a simulated thread, so it may block. When it returns, the
+   * other tasks end, and each server that still runs must pass its {@link Audit}.
    */
   @FunctionalInterface
   public interface Scenario {
@@ -110,18 +110,32 @@ public final class World {
   private void play(Scenario scenario) {
     scheduler.begin();
     try (Interception _ = new Interception(this)) {
-      Future<?> played = spawn("scenario", () -> scenario.play(this));
-      while (!played.isDone() && scheduler.failure() == null) {
-        if (!scheduler.step() || nanos() > VIRTUAL_TIME_MAX.toNanos()) {
-          scheduler.fail(Scheduler.errorAt(tasks.fibers.iterator().next(), "waits forever"));
-        }
-      }
+      complete(tasks, () -> scenario.play(this));
+      tasks.end();
+      complete(newProgram("audit"), this::audit);
     } catch (RuntimeException | Error e) {
       scheduler.fail(e);
     } finally {
       programs.forEach(Program::end);
       programs.forEach(Program::free);
     }
+  }
+
+  private void complete(Program program, Task task) {
+    Future<?> done = spawn(program, program.name(), task);
+    while (!done.isDone() && scheduler.failure() == null) {
+      if (!scheduler.step() || nanos() > VIRTUAL_TIME_MAX.toNanos()) {
+        scheduler.fail(Scheduler.errorAt(program.fibers.iterator().next(), "waits forever"));
+      }
+    }
+  }
+
+  /** Expiry comes first, because a leader that has lost its followers may not write. */
+  private void audit() {
+    trace("the audit begins");
+    List<Node> nodes = hosts.stream().flatMap(host -> host.node().stream()).toList();
+    nodes.forEach(Node::auditExpiry);
+    nodes.forEach(Node::auditResources);
   }
 
   /**

@@ -15,6 +15,7 @@ final class Coverage {
     EXPIRY("expired_keys"),
     FIELD_EXPIRY("expired_subkeys"),
     FIELD_EXPIRY_ON_ACCESS,
+    TTL_IN_A_LARGE_HASH,
     EVICTION("evicted_keys"),
     // Eviction under each kind of policy.
     EVICTION_OF_ANY_KEY,
@@ -93,6 +94,15 @@ final class Coverage {
     REPLACED_DATASET("keys that its full sync replaces"),
     ROLLBACK("which the master never had"),
     PROMOTION_IN_A_CHAIN,
+    // See TimeoutRules, SlowSync and SlowClients.
+    TIMEOUT_OF_A_REPLICA,
+    TIMEOUT_OF_A_TRANSFER,
+    TIMEOUT_OF_A_MASTER,
+    SLOW_FULL_SYNC,
+    SLOW_CATCH_UP,
+    SLOW_REQUEST,
+    SLOW_REPLIES,
+    IDLE_CLIENT_CLOSED,
     FAILOVER("FAILOVER completed");
 
     private final String marker;

@@ -1,5 +1,6 @@
 package dev.millrace.engine.simulation.scenario;
 
+import static dev.millrace.engine.simulation.scenario.Event.BAD_LINK;
 import static dev.millrace.engine.simulation.scenario.Event.DOWN;
 import static dev.millrace.engine.simulation.scenario.Event.FAILING_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.FILE_REMOVED;
@@ -79,6 +80,7 @@ record Ending(World world, Deployment deployment, Draw draw) {
     if (deployment.since(0, LOCAL_WRITE)) {
       await("the local writes are deleted", () -> flushLocalWrites(master));
     }
+    master.node().auditExpiry();
     // Freeze the dataset. CLIENT PAUSE also stops key expiry.
     master.callWithRetry("CLIENT", "PAUSE", "3600000", "WRITE");
     String digest = digestOf(master);
@@ -137,6 +139,9 @@ record Ending(World world, Deployment deployment, Draw draw) {
       return;
     }
     await(member + " has started", () -> !member.events.isOngoing(DOWN));
+    member.events.begin(BAD_LINK);
+    member.node().auditResources();
+    member.events.end(BAD_LINK);
     member.trace("is restarted for the last check");
     long startNanos = world.nanos();
     member.isolate();

@@ -33,6 +33,8 @@ enum Event {
   /** The server is configured with {@code maxmemory} and an {@code allkeys} policy. */
   EVICTS_ANY_KEY,
   BAD_LINK,
+  /** The link is slow, but never silent. */
+  SLOW_SYNC,
   BROKEN_LINK,
   /** CLIENT PAUSE ALL. A pause of writes excuses nothing. */
   PAUSE,

@@ -329,6 +329,11 @@ final class Member {
     endListeners.forEach(listener -> listener.accept(End.WIPE));
   }
 
+  /** The latest process, which may have ended. */
+  Node node() {
+    return Objects.requireNonNull(node);
+  }
+
   RespClient connect() throws IOException {
     return world.connect(host);
   }

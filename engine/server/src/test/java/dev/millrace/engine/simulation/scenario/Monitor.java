@@ -16,6 +16,7 @@ import static dev.millrace.engine.simulation.scenario.Event.RENEWAL;
 import static dev.millrace.engine.simulation.scenario.Event.ROLE_CHANGE;
 import static dev.millrace.engine.simulation.scenario.Event.SHUTDOWN;
 import static dev.millrace.engine.simulation.scenario.Event.SLOW_DISK;
+import static dev.millrace.engine.simulation.scenario.Event.SLOW_SYNC;
 import static dev.millrace.engine.simulation.scenario.Event.TIGHT_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.UNSETTLED;
 
@@ -45,6 +46,7 @@ final class Monitor {
     SHUTDOWN,
     ROLE_CHANGE,
     BAD_LINK,
+    SLOW_SYNC,
     BROKEN_LINK,
     PAUSE,
     HUNG_DISK,

@@ -65,9 +65,11 @@ final class ServerScenario {
   }
 
   private void play() {
+    Draw patience = new Draw(world.random().split());
     ResumptionRules _ = new ResumptionRules(world, deployment, checks.coverage());
     for (Member member : deployment.members()) {
       member.onLogLine(checks.coverage()::record);
+      member.onLogLine(new TimeoutRules(world, deployment, checks.coverage(), member)::logged);
       DiskAges ages = new DiskAges(world, member, checks.tally());
       Watcher _ = new Watcher(world, deployment, checks, member, ages);
       member.onServer(server -> new Wiretap(world, deployment, checks, member, server).attach());
@@ -96,6 +98,7 @@ final class ServerScenario {
       }
     }
     tasks.addAll(startClients(duration, pacer));
+    startPatientClients(pacer, patience);
     Future<?> writing = world.spawn("witness", witness::run);
     Ending ending = new Ending(world, deployment, draw);
     new Opening(world, deployment, checks.coverage(), draw.split()).play(operator, faults, ending);
@@ -108,7 +111,23 @@ final class ServerScenario {
     ending.assist(operator);
     witness.finish();
     ending.await("a write is acknowledged", writing::isDone);
+    if (!deployment.replicas().isEmpty() && patience.oneIn(6)) {
+      new SlowSync(world, deployment, checks.coverage(), patience).play(operator, ending);
+    }
     ending.verify();
+  }
+
+  /** Starts the clients that take their time, before the servers have read their settings. */
+  private void startPatientClients(Pacer pacer, Draw own) {
+    if (own.oneIn(8)) {
+      String seconds = Integer.toString(SlowClients.TIMEOUT_SECONDS);
+      deployment.members().forEach(member -> member.settings.set("timeout", seconds));
+      new SlowClients(world, deployment, checks.coverage()).start(pacer);
+    }
+    if (own.oneIn(12)) {
+      ScannedFields fields = new ScannedFields(world, deployment, checks.coverage(), own.split());
+      var _ = world.spawn("scanned fields", () -> fields.run(pacer));
+    }
   }
 
   /** Returns the clients whose last commands the ending must wait for. */

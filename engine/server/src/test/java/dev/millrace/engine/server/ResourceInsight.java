@@ -1,0 +1,118 @@
+package dev.millrace.engine.server;
+
+import dev.millrace.engine.protocol.ReplyBuffer;
+import dev.millrace.engine.protocol.ReplyPool;
+import static dev.millrace.engine.server.Insight.get;
+
+import dev.millrace.aof.Journal;
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.retention.Pin;
+import dev.millrace.backlog.Backlog;
+import dev.millrace.backlog.Hold;
+import dev.millrace.engine.net.NetworkServer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets a simulation see what a server has taken from its pools. Like {@link Insight}, it works by
+ * reflection. It changes nothing, and any simulated thread may call it.
+ */
+public final class ResourceInsight {
+
+  private final Subsystems subsystems;
+  private final NetworkServer network;
+
+  public ResourceInsight(Server server) {
+    subsystems = get(server, "subsystems", Subsystems.class);
+    network = subsystems.listeners().network();
+  }
+
+  /** Describes what is in use, apart from what a running journal needs. */
+  public List<String> inUse() {
+    List<String> found = new ArrayList<>();
+    ReplyPool replies = subsystems.core().dataset().replies;
+    add(found, "connections", network.connectionCount());
+    add(found, "clients", subsystems.core().clients().size());
+    add(found, "blocked clients", subsystems.core().clients().blockedCount());
+    add(found, "replicas", subsystems.master().replication().replicas().attached().size());
+    add(found, "request batches", network.batchesMapped() - pooledBatches());
+    add(found, "reply buffers", replies.mapped() - pooledReplies(replies));
+    add(found, "holds", holds());
+    add(found, "references to blocks", blockReferences());
+    pins().forEach(pin -> found.add("a pin at offset " + pin.offset()));
+    return found;
+  }
+
+  private static void add(List<String> found, String what, long count) {
+    if (count != 0) {
+      found.add(what + ": " + count);
+    }
+  }
+
+  private int pooledBatches() {
+    return Stream.of(get(network, "loops", Object[].class))
+        .map(loop -> get(get(loop, "mailbox", Object.class), "batches", Object.class))
+        .mapToInt(pool -> get(pool, "free", Collection.class).size())
+        .sum();
+  }
+
+  private static int pooledReplies(ReplyPool pool) {
+    int pooled = 0;
+    for (String size : List.of("small", "medium", "large")) {
+      Object list = get(pool, size, Object.class);
+      pooled += get(list, "returned", Collection.class).size();
+      Object buffer = get(list, "top", Object.class);
+      for (; buffer != null; buffer = ((ReplyBuffer) buffer).next()) {
+        pooled++;
+      }
+    }
+    return pooled;
+  }
+
+  private Stream<Pin> pins() {
+    SegmentedLog log = subsystems.storage().store().log().log();
+    if (log == null) {
+      return Stream.empty();
+    }
+    Object set = get(get(log, "segments", Object.class), "pins", Object.class);
+    return Stream.of((Pin[]) Objects.requireNonNull(get(set, "pins", AtomicReference.class).get()));
+  }
+
+  private long holds() {
+    Journal journal = runningJournal();
+    Hold ofJournal = journal == null ? null : get(journal, "hold", Hold.class);
+    return Stream.of(get(backlog(), "holds", Hold[].class))
+        .filter(hold -> !hold.equals(ofJournal))
+        .count();
+  }
+
+  /** Those of readers and slices. The backlog itself has one for each block. */
+  private long blockReferences() {
+    Object[] window = get(get(backlog(), "index", Object.class), "slots", Object[].class);
+    Collection<?> retired = get(get(backlog(), "store", Object.class), "retired", Collection.class);
+    long references =
+        Stream.concat(Arrays.stream(window), retired.stream())
+            .filter(Objects::nonNull)
+            .mapToLong(block -> get(block, "references", Integer.class) - 1)
+            .sum();
+    Journal journal = runningJournal();
+    boolean journalHasOne =
+        journal != null && get(get(journal, "reader", Object.class), "block", Object.class) != null;
+    return journalHasOne ? references - 1 : references;
+  }
+
+  private Backlog backlog() {
+    return subsystems.storage().store().backlog();
+  }
+
+  private @Nullable Journal runningJournal() {
+    Journal journal = subsystems.storage().store().log().journal();
+    return journal == null || journal.state().isTerminal() ? null : journal;
+  }
+}
