@@ -33,6 +33,7 @@ final class SaveRequests {
   private final Deque<Request> queued = new ArrayDeque<>();
   private long count;
   private @Nullable Request running;
+  private boolean isClosed;
 
   /** The number of FLUSHALL commands since startup that require a save. */
   private long flushes;
@@ -97,6 +98,9 @@ final class SaveRequests {
    * @return false if there was no save to start
    */
   boolean startNext(long nowMillis) {
+    if (isClosed) {
+      return false;
+    }
     if (isSavingFlush()) {
       flushesBegun = flushes;
       saves.start(call.changesTotal(), nowMillis, _ -> flushesEnded = flushesBegun);
@@ -137,6 +141,11 @@ final class SaveRequests {
     }
     long flush = ++flushes;
     return () -> flushesEnded < flush;
+  }
+
+  /** Called at shutdown. A save that began after that would never end, nor delete its file. */
+  void close() {
+    isClosed = true;
   }
 
   /** Whether a client or another save is waiting for the running snapshot. */

@@ -463,6 +463,7 @@ public final class Storage implements StorageAtShutdown {
     failedBeforeStop = hasLogFailed();
     ExecutorCalls executor = new ExecutorCalls(core.requests());
     executor.run(baseRequests::close);
+    executor.run(saveRequests::close);
     executor.run(snapshots::cancel);
     checker.close();
     compression.close();

@@ -1,5 +1,6 @@
 package dev.millrace.engine.server;
 
+import java.time.Duration;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -51,6 +52,25 @@ class ShutdownTest {
     assertThat(master.log())
         .contains("1 of 1 replicas are in sync when shutting down")
         .doesNotContain("Lagging replica");
+  }
+
+  @Test
+  @Simulated
+  void aScheduledSaveShouldNotBeginWhileTheServerStops() {
+    SimulatedServer server = SimulatedServer.start("rdb-key-save-delay 10000000", "save ''");
+    RespClient client = server.client();
+    client.text("SET", "k", "1");
+    client.text("BGREWRITEAOF");
+    sleepMillis(100);
+    assertThat(client.text("BGSAVE", "SCHEDULE")).contains("scheduled");
+    // The executor runs on during the last fsync, after the rewrite has been cancelled.
+    server.disk.device().delayFsyncs(Duration.ofSeconds(1));
+    client.text("SET", "k", "2");
+
+    client.send("SHUTDOWN", "NOSAVE");
+
+    server.awaitCleanExit();
+    assertThat(server.disk.list("/data").keySet()).noneMatch(name -> name.endsWith("dump.rdb"));
   }
 
   @Test
