@@ -1,5 +1,6 @@
 package dev.millrace.aof;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.SystemEnvironment;
 import java.io.IOException;
@@ -102,6 +103,15 @@ final class LogFixture {
 
   void write(byte[] bytes) throws IOException {
     writer.write(ByteBuffer.wrap(bytes));
+  }
+
+  /** Ends a randomized run: no pin is left, and no open file but the writer's, until it finishes. */
+  void finishAndAudit() throws IOException {
+    assertThat(log.isPinned()).as("pins").isFalse();
+    writer.sync();
+    assertThat(store.openFiles()).as("open files").isEqualTo(1);
+    writer.finish(0);
+    assertThat(store.openFiles()).as("open files after the end").isZero();
   }
 
   String lastSegment() {

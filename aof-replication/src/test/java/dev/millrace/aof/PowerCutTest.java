@@ -138,7 +138,7 @@ class PowerCutTest {
       }
       fixture.log.compression().compressNext(bytes -> true);
     }
-    fixture.writer.finish(0);
+    fixture.finishAndAudit();
     return states;
   }
 
@@ -181,6 +181,7 @@ class PowerCutTest {
     if (recovery.base() != null) {
       assertThat(recovery.base().bytes()).as(when).isIn((long) BASE_BYTES, (long) OTHER_BASE_BYTES);
     }
+    assertThat(state.store().openFiles()).as("%s: open files", when).isZero();
     // Recovery fsyncs its result, so an immediate second power cut changes nothing.
     MemoryStore again = state.store().afterPowerCut(new SplittableRandom(seed));
     MemoryLedger ledger = state.ledger().afterPowerCut(new SplittableRandom(seed));

@@ -46,6 +46,7 @@ class RetentionModelTest {
           .isEqualTo(stream.bytes(first, stream.end()));
     }
     assertThat(first).isPositive();
+    fixture.finishAndAudit();
   }
 
   private long neededFrom(long size) {

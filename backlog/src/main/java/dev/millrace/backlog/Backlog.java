@@ -462,7 +462,7 @@ public final class Backlog implements AutoCloseable {
     return windowBlocks == 0 ? 0 : appended - Math.max(startOffset, firstNumber << blockShift);
   }
 
-  private long liveBytes() {
+  long liveBytes() {
     return (long) (windowBlocks + store.retiredBlocks()) * blockBytes;
   }
 

@@ -41,6 +41,7 @@ class BacklogModelTest {
         run.step();
         run.checkLaws();
       }
+      run.checkAllIsGivenBack();
     } catch (RuntimeException | AssertionError failure) {
       throw new AssertionError("seed " + seed, failure);
     }
@@ -192,6 +193,20 @@ class BacklogModelTest {
           assertThat(bytes.get(i)).isEqualTo(BacklogTest.pattern(slice.offset() + i));
         }
       }
+    }
+
+    /** Once its users are gone, the backlog itself lets go of every block. Closing would hide it. */
+    void checkAllIsGivenBack() {
+      readers.forEach(BacklogReader::close);
+      holds.forEach(Hold::close);
+      slices.forEach(BlockSlice::release);
+      slices.clear();
+      backlog.publish();
+      backlog.retain(0);
+      for (long left = backlog.memoryBytes() / BLOCK; left > 0; left--) {
+        backlog.trim();
+      }
+      assertThat(backlog.liveBytes()).as("blocks in use").isLessThanOrEqualTo(BLOCK);
     }
 
     private <T> @Nullable T any(List<T> list) {

@@ -33,7 +33,7 @@ public final class ResourceInsight {
     network = subsystems.listeners().network();
   }
 
-  /** Describes what is in use, apart from what a running journal needs. */
+  /** Describes what is in use, apart from pins and from what a running journal needs. */
   public List<String> inUse() {
     List<String> found = new ArrayList<>();
     ReplyPool replies = subsystems.core().dataset().replies;
@@ -45,7 +45,6 @@ public final class ResourceInsight {
     add(found, "reply buffers", replies.mapped() - pooledReplies(replies));
     add(found, "holds", holds());
     add(found, "references to blocks", blockReferences());
-    pins().forEach(pin -> found.add("a pin at offset " + pin.offset()));
     return found;
   }
 
@@ -75,7 +74,12 @@ public final class ResourceInsight {
     return pooled;
   }
 
-  private Stream<Pin> pins() {
+  public boolean isReplica() {
+    return subsystems.following().role().master().isSet();
+  }
+
+  /** The pins of the current AOF. */
+  public Stream<Pin> pins() {
     SegmentedLog log = subsystems.storage().store().log().log();
     if (log == null) {
       return Stream.empty();

@@ -24,9 +24,12 @@ final class Audit {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final Duration POLL = Duration.ofMillis(20);
 
-  /** The files that a server at rest keeps open. Each may match only one. */
-  private static final List<Pattern> KEPT_OPEN =
-      Stream.of("dir\\.lock$", "dir-replicas\\.lock$", "/stream-\\d+\\.aof$", "/ledger/g-\\d+/records$").map(Pattern::compile).toList();
+  private static final String PIN = "a pin at .*";
+  private static final String SEGMENT = ".*/stream-\\d+\\.aof(\\.zst)?";
+
+  /** What a server at rest may keep: one of each. */
+  private static final List<String> KEPT =
+      List.of(".*dir\\.lock", ".*dir-replicas\\.lock", ".*/ledger/g-\\d+/records", ".*/temp-partial-.*", SEGMENT);
 
   private final World world;
   private final Node node;
@@ -72,7 +75,7 @@ final class Audit {
   void awaitRest() {
     endFaults();
     node.network.unplug();
-    awaitNone("has no connection left, and does not give back", () -> inUse(KEPT_OPEN));
+    awaitNone("has no connection left, and does not give back", this::leftAtRest);
   }
 
   /**
@@ -86,7 +89,7 @@ final class Audit {
   }
 
   private List<String> leftAfterStop() {
-    List<String> found = inUse(List.of());
+    List<String> found = inUse();
     if (program.mappedBytes() != 0) {
       found.add("mapped bytes: " + program.mappedBytes());
     }
@@ -99,15 +102,23 @@ final class Audit {
     disk.freeForeignSpace();
   }
 
-  private List<String> inUse(List<Pattern> keptOpen) {
-    List<String> found = new ArrayList<>(resources.inUse());
-    node.network.openSockets().forEach(socket -> found.add("the socket to " + socket.remote()));
-    Set<Pattern> unused = new HashSet<>(keptOpen);
-    for (String path : disk.pathsOpenIn(node.files)) {
-      if (keptOpen.stream().noneMatch(kept -> kept.matcher(path).find() && unused.remove(kept))) {
-        found.add("the open file " + path);
-      }
+  private List<String> leftAtRest() {
+    List<String> kept = new ArrayList<>(KEPT);
+    if (resources.isReplica() && program.hasThread("delayed-read")) {
+      kept.addAll(List.of(PIN, SEGMENT));
     }
+    List<String> found = inUse();
+    for (String pattern : kept) {
+      found.stream().filter(each -> each.matches(pattern)).findFirst().ifPresent(found::remove);
+    }
+    return found;
+  }
+
+  private List<String> inUse() {
+    List<String> found = new ArrayList<>(resources.inUse());
+    resources.pins().forEach(pin -> found.add("a pin at offset " + pin.offset()));
+    node.network.openSockets().forEach(socket -> found.add("the socket to " + socket.remote()));
+    disk.pathsOpenIn(node.files).forEach(path -> found.add("the open file " + path));
     return found;
   }
 

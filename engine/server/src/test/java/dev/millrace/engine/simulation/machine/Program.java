@@ -54,6 +54,10 @@ final class Program {
     mappedBytesMax = Math.max(mappedBytesMax, mappedBytes);
   }
 
+  boolean hasThread(String threadName) {
+    return fibers.stream().anyMatch(fiber -> fiber.thread.getName().equals(threadName));
+  }
+
   long mappedBytes() {
     return mappedBytes;
   }
