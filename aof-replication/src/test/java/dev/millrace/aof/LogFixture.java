@@ -1,6 +1,7 @@
 package dev.millrace.aof;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.SystemEnvironment;
 import java.io.IOException;
@@ -105,7 +106,9 @@ final class LogFixture {
     writer.write(ByteBuffer.wrap(bytes));
   }
 
-  /** Ends a randomized run: no pin is left, and no open file but the writer's, until it finishes. */
+  /**
+   * Ends a randomized run: no pin is left, and no open file but the writer's, until it finishes.
+   */
   void finishAndAudit() throws IOException {
     assertThat(log.isPinned()).as("pins").isFalse();
     writer.sync();

@@ -195,7 +195,9 @@ class BacklogModelTest {
       }
     }
 
-    /** Once its users are gone, the backlog itself lets go of every block. Closing would hide it. */
+    /**
+     * Once its users are gone, the backlog itself lets go of every block. Closing would hide it.
+     */
     void checkAllIsGivenBack() {
       readers.forEach(BacklogReader::close);
       holds.forEach(Hold::close);

@@ -1,6 +1,5 @@
 package dev.millrace.engine.server;
 
-import dev.millrace.engine.keyspace.EntryInsight;
 import static dev.millrace.engine.server.Insight.get;
 import static dev.millrace.engine.server.Insight.set;
 
@@ -9,6 +8,7 @@ import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.ExpirySearch;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
+import dev.millrace.engine.keyspace.EntryInsight;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.pipeline.Periodic;
@@ -88,7 +88,8 @@ public final class HousekeepingInsight {
     long[] withTtl = {0};
     for (int index = 0; index < keyspace.databases(); index++) {
       Database database = keyspace.database(index);
-      EntryInsight.forEach(database, entry -> withTtl[0] += examine(database, entry, nowMillis, found));
+      EntryInsight.forEach(
+          database, entry -> withTtl[0] += examine(database, entry, nowMillis, found));
     }
     return withTtl[0];
   }
@@ -102,7 +103,8 @@ public final class HousekeepingInsight {
     if (Entry.hasExpiry(entry) && Entry.expireAt(entry) < nowMillis) {
       found.accept(describe(database, entry, Entry.expireAt(entry)));
     }
-    long[] fields = hasFields ? FieldInsight.expiryTimes(core.dataset().keyspace, entry) : new long[0];
+    long[] fields =
+        hasFields ? FieldInsight.expiryTimes(core.dataset().keyspace, entry) : new long[0];
     for (long atMillis : fields) {
       if (atMillis < nowMillis) {
         found.accept("a field of " + describe(database, entry, atMillis));

@@ -1,7 +1,5 @@
 package dev.millrace.engine.server;
 
-import dev.millrace.engine.protocol.ReplyBuffer;
-import dev.millrace.engine.protocol.ReplyPool;
 import static dev.millrace.engine.server.Insight.get;
 
 import dev.millrace.aof.Journal;
@@ -10,6 +8,8 @@ import dev.millrace.aof.retention.Pin;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.Hold;
 import dev.millrace.engine.net.NetworkServer;
+import dev.millrace.engine.protocol.ReplyBuffer;
+import dev.millrace.engine.protocol.ReplyPool;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;

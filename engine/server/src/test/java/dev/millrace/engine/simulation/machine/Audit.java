@@ -1,6 +1,5 @@
 package dev.millrace.engine.simulation.machine;
 
-import java.util.stream.Stream;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.server.HousekeepingInsight;
 import dev.millrace.engine.server.Insight;
@@ -9,11 +8,8 @@ import dev.millrace.engine.server.Server;
 import dev.millrace.engine.simulation.disk.SimulatedDisk;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 
 /**
  * What every simulated server is checked for, whatever its scenario: leaks, false timeouts and late
@@ -29,13 +25,19 @@ final class Audit {
 
   /** What a server at rest may keep: one of each. */
   private static final List<String> KEPT =
-      List.of(".*dir\\.lock", ".*dir-replicas\\.lock", ".*/ledger/g-\\d+/records", ".*/temp-partial-.*", SEGMENT);
+      List.of(
+          ".*dir\\.lock",
+          ".*dir-replicas\\.lock",
+          ".*/ledger/g-\\d+/records",
+          ".*/temp-partial-.*",
+          SEGMENT);
 
   private final World world;
   private final Node node;
   private final Host host;
   private final Program program;
   private final SimulatedDisk disk;
+  private final Config config;
   private final ResourceInsight resources;
   private final ExpiryWatch expiry;
 
@@ -43,6 +45,7 @@ final class Audit {
   Audit(World world, Node node, Server server, Config config) {
     this.world = world;
     this.node = node;
+    this.config = config;
     host = node.host;
     program = node.program;
     disk = SimulatedDisk.of(node.files);
@@ -74,6 +77,7 @@ final class Audit {
    */
   void awaitRest() {
     endFaults();
+    config.persistence.snapshotMaxRate.value(0);
     node.network.unplug();
     awaitNone("has no connection left, and does not give back", this::leftAtRest);
   }

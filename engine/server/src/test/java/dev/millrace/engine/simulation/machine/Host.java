@@ -1,6 +1,5 @@
 package dev.millrace.engine.simulation.machine;
 
-import java.util.Optional;
 import dev.millrace.backlog.StreamBounds;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.config.ServerArguments;
@@ -17,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;

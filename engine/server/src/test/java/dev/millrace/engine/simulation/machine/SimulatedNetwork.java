@@ -1,6 +1,5 @@
 package dev.millrace.engine.simulation.machine;
 
-import io.netty.util.NetUtil;
 import dev.millrace.engine.net.BindName;
 import dev.millrace.engine.net.Network;
 import dev.millrace.engine.net.transport.AcceptedSocket;
@@ -9,6 +8,7 @@ import dev.millrace.engine.net.transport.Listener;
 import dev.millrace.engine.net.transport.SimulatedDriver;
 import dev.millrace.engine.net.transport.Transport;
 import dev.millrace.engine.net.transport.TransportChoice;
+import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;

@@ -31,8 +31,8 @@ public final class World {
   private static final long POLL_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
-   * The main task of a simulation. It runs on a simulated thread, so it may block. When it returns, the
-   * other tasks end, and each server that still runs must pass its {@link Audit}.
+   * The main task of a simulation. It runs on a simulated thread, so it may block. When it returns,
+   * the other tasks end, and each server that still runs must pass its {@link Audit}.
    */
   @FunctionalInterface
   public interface Scenario {

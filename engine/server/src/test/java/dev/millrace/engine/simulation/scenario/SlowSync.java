@@ -23,8 +23,7 @@ record SlowSync(World world, Deployment deployment, Coverage coverage, Draw draw
   void play(Operator operator, Ending ending) {
     Member replica = draw.of(deployment.replicas());
     Member source = deployment.at(Objects.requireNonNull(replica.masterAddress()));
-    ending.await(
-        replica + " has a link", () -> replica.info().filter(Info::isLinkUp).isPresent());
+    ending.await(replica + " has a link", () -> replica.info().filter(Info::isLinkUp).isPresent());
     for (Member end : List.of(source, replica)) {
       end.settings.set(TIMEOUT, "3");
       operator.apply(end, TIMEOUT);
@@ -48,6 +47,8 @@ record SlowSync(World world, Deployment deployment, Coverage coverage, Draw draw
   private void writeMoreThanTheLinkCarries() {
     byte[] value = new byte[(int) (DURATION.toSeconds() + 1) * BYTES_PER_SECOND];
     draw.random().nextBytes(value);
-    deployment.master().callWithRetry("SET", "slow", new String(value, StandardCharsets.ISO_8859_1));
+    deployment
+        .master()
+        .callWithRetry("SET", "slow", new String(value, StandardCharsets.ISO_8859_1));
   }
 }

@@ -34,7 +34,7 @@ record TimeoutRules(World world, Deployment deployment, Coverage coverage, Membe
       case SILENT_MASTER -> coverage.add(Mechanism.TIMEOUT_OF_A_MASTER);
     }
     long sinceNanos =
- world.nanos() - AFTERMATH.plusSeconds(member.settings.number("repl-timeout")).toNanos();
+        world.nanos() - AFTERMATH.plusSeconds(member.settings.number("repl-timeout")).toNanos();
     member.require(
         deployment.since(
             sinceNanos, BAD_LINK, PAUSE, SHUTDOWN, SLOW_DISK, HUNG_DISK, BRIEFLY_HUNG_DISK),
