@@ -306,6 +306,7 @@ final class ClusterNode implements Membership, AutoCloseable {
       components.writer.close();
       components.copies.close();
     }
+    host.close();
     file.close();
   }
 }

@@ -223,4 +223,10 @@ final class ServerHost implements Host {
       server().channels().publish(channel.address(), length, text.address(), text.bytes());
     }
   }
+
+  /** Frees the memory. The executor must have stopped. */
+  void close() {
+    channel.close();
+    text.close();
+  }
 }
