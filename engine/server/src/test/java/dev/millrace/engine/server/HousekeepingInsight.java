@@ -26,6 +26,9 @@ import java.util.function.Consumer;
  */
 public final class HousekeepingInsight {
 
+  /** A larger database is believed if it says that it has no TTLs, to save time. */
+  private static final int KEYS_ALWAYS_READ = 1000;
+
   private final Subsystems subsystems;
   private final Core core;
   private final Housekeeping housekeeping;
@@ -88,8 +91,10 @@ public final class HousekeepingInsight {
     long[] withTtl = {0};
     for (int index = 0; index < keyspace.databases(); index++) {
       Database database = keyspace.database(index);
+      if (database.hasExpiries() || database.size() <= KEYS_ALWAYS_READ) {
       EntryInsight.forEach(
           database, entry -> withTtl[0] += examine(database, entry, nowMillis, found));
+      }
     }
     return withTtl[0];
   }

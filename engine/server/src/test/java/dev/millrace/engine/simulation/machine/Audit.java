@@ -28,6 +28,7 @@ final class Audit {
       List.of(
           ".*dir\\.lock",
           ".*dir-replicas\\.lock",
+          ".*\\.conf\\.lock",
           ".*/ledger/g-\\d+/records",
           ".*/temp-partial-.*",
           SEGMENT);
@@ -67,8 +68,8 @@ final class Audit {
     endFaults();
     long inspection = expiry.inspectSoon();
     awaitNone(
-        "does not get to its expired keys",
-        () -> expiry.isCleared(inspection) ? List.of() : List.of("no round has ended"));
+        "does not finish its expiry",
+        () -> expiry.isCleared(inspection) ? List.of() : List.of("inspection " + inspection));
   }
 
   /**
@@ -110,6 +111,10 @@ final class Audit {
     List<String> kept = new ArrayList<>(KEPT);
     if (resources.isReplica() && program.hasThread("delayed-read")) {
       kept.addAll(List.of(PIN, SEGMENT));
+    }
+    if (program.hasThread("consensus-reads")) {
+      // A follower finds out that this connection is broken when it has the next read to confirm.
+      kept.add("the socket to .*");
     }
     List<String> found = inUse();
     for (String pattern : kept) {
