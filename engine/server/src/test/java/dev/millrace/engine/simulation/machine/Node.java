@@ -1,5 +1,6 @@
 package dev.millrace.engine.simulation.machine;
 
+import dev.millrace.engine.config.Mode;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.StreamBounds;
 import dev.millrace.engine.config.Config;
@@ -204,7 +205,7 @@ public final class Node {
               plugins,
               Supervision.NONE,
               () -> exit(1),
-              () -> environment.newThread("shutdown", this::stop).start());
+              () -> environment.newThread("shutdown", () -> stop(arguments.mode())).start());
       audit = new Audit(world, this, server, config);
       host.starting(server);
       server.start();
@@ -220,10 +221,13 @@ public final class Node {
     }
   }
 
-  private void stop() {
+  private void stop(Mode mode) {
     try {
       Exit exit = Objects.requireNonNull(server).stop();
-      Objects.requireNonNull(audit).stopped();
+      // A Sentinel or a voter is never embedded, so the end of its process frees all.
+      if (mode != Mode.SENTINEL && mode != Mode.VOTER) {
+        Objects.requireNonNull(audit).stopped();
+      }
       if (!exit.isClean()) {
         world.log(program, "ERROR " + exit.cause());
       }

@@ -124,7 +124,7 @@ final class ServerScenario {
       deployment.members().forEach(member -> member.settings.set("timeout", seconds));
       new SlowClients(world, deployment, checks.coverage()).start(pacer);
     }
-    if (own.oneIn(12)) {
+    if (own.oneIn(10)) {
       ScannedFields fields = new ScannedFields(world, deployment, checks.coverage(), own.split());
       var _ = world.spawn("scanned fields", () -> fields.run(pacer));
     }

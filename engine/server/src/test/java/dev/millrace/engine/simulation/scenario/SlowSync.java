@@ -1,5 +1,6 @@
 package dev.millrace.engine.simulation.scenario;
 
+import static dev.millrace.engine.simulation.scenario.Event.BAD_LINK;
 import static dev.millrace.engine.simulation.scenario.Event.SLOW_SYNC;
 
 import dev.millrace.engine.simulation.machine.Route;
@@ -18,6 +19,7 @@ record SlowSync(World world, Deployment deployment, Coverage coverage, Draw draw
 
   private static final String TIMEOUT = "repl-timeout";
   private static final Duration DURATION = Duration.ofSeconds(7);
+  private static final Duration STALL = Duration.ofSeconds(5);
   private static final int BYTES_PER_SECOND = 8 << 10;
 
   void play(Operator operator, Ending ending) {
@@ -40,8 +42,21 @@ record SlowSync(World world, Deployment deployment, Coverage coverage, Draw draw
       coverage.add(Mechanism.SLOW_CATCH_UP);
     }
     world.sleep(DURATION);
+    if (draw.oneIn(2)) {
+      stall(replica, route);
+    }
     route.bandwidth(Long.MAX_VALUE);
     replica.events.end(SLOW_SYNC);
+  }
+
+  /** Now both ends must time out, and give back what the transfer has taken. */
+  private void stall(Member replica, Route route) {
+    replica.trace("has its slow link stalled");
+    replica.events.begin(BAD_LINK);
+    route.stall();
+    world.sleep(STALL);
+    route.resume();
+    replica.events.end(BAD_LINK);
   }
 
   private void writeMoreThanTheLinkCarries() {
