@@ -92,8 +92,8 @@ public final class HousekeepingInsight {
     for (int index = 0; index < keyspace.databases(); index++) {
       Database database = keyspace.database(index);
       if (database.hasExpiries() || database.size() <= KEYS_ALWAYS_READ) {
-      EntryInsight.forEach(
-          database, entry -> withTtl[0] += examine(database, entry, nowMillis, found));
+        EntryInsight.forEach(
+            database, entry -> withTtl[0] += examine(database, entry, nowMillis, found));
       }
     }
     return withTtl[0];

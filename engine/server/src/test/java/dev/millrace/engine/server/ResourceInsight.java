@@ -103,7 +103,7 @@ public final class ResourceInsight {
     long references =
         Stream.concat(Arrays.stream(window), retired.stream())
             .filter(Objects::nonNull)
-            .mapToLong(block -> get(block, "references", Integer.class) - 1)
+            .mapToLong(block -> get(block, "references", Integer.class) - 1L)
             .sum();
     Journal journal = runningJournal();
     boolean journalHasOne =

@@ -1,11 +1,11 @@
 package dev.millrace.engine.simulation.machine;
 
-import dev.millrace.engine.config.Mode;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.StreamBounds;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigFileException;
 import dev.millrace.engine.config.ConfigLoader;
+import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.config.Release;
 import dev.millrace.engine.config.ServerArguments;
 import dev.millrace.engine.net.Machine;
