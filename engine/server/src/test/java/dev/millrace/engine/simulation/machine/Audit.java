@@ -93,8 +93,9 @@ final class Audit {
         () -> disk.device().isPrompt() ? leftAfterStop() : List.of());
   }
 
+  /** Batches and blocks count as mapped memory. A pin of an AOF that is closed keeps nothing. */
   private List<String> leftAfterStop() {
-    List<String> found = inUse();
+    List<String> found = descriptors();
     if (program.mappedBytes() != 0) {
       found.add("mapped bytes: " + program.mappedBytes());
     }
@@ -116,16 +117,17 @@ final class Audit {
       // A follower finds out that this connection is broken when it has the next read to confirm.
       kept.add("the socket to .*");
     }
-    List<String> found = inUse();
+    List<String> found = descriptors();
+    found.addAll(resources.inUse());
+    resources.pins().forEach(pin -> found.add("a pin at offset " + pin.offset()));
     for (String pattern : kept) {
       found.stream().filter(each -> each.matches(pattern)).findFirst().ifPresent(found::remove);
     }
     return found;
   }
 
-  private List<String> inUse() {
-    List<String> found = new ArrayList<>(resources.inUse());
-    resources.pins().forEach(pin -> found.add("a pin at offset " + pin.offset()));
+  private List<String> descriptors() {
+    List<String> found = new ArrayList<>();
     node.network.openSockets().forEach(socket -> found.add("the socket to " + socket.remote()));
     disk.pathsOpenIn(node.files).forEach(path -> found.add("the open file " + path));
     return found;
