@@ -11,7 +11,7 @@ public enum Timeout {
   UNUSED_RDB_CHANNEL("timed out waiting for replica (\\S+) to request"),
   STALLED_TRANSFER("Disconnecting replica (\\S+): .*neither read nor sent"),
   SILENT_MASTER(
-      "(?:MASTER timeout|Timeout receiving bulk|Timeout connecting).* (\\S+): .*Read timed out");
+      "(?:MASTER timeout|Timeout receiving bulk|Timeout connecting).* (\\S+:\\d+): .*Read timed out");
 
   private final Pattern line;
 
