@@ -167,6 +167,11 @@ public final class Connection implements ReplySink {
     return bytesRead.getOpaque();
   }
 
+  /** Total bytes that the event loop has written to the socket. */
+  long bytesSent() {
+    return bytesSent.getOpaque();
+  }
+
   /** Bytes of the replies passed to {@link #send} so far. Executor thread. */
   public long replyBytes() {
     return replyBytes;

@@ -44,6 +44,11 @@ public final class TakenSocket implements AutoCloseable {
     return connection;
   }
 
+  /** The bytes that the event loop has sent so far. It also grows during an unfinished write. */
+  public long bytesSent() {
+    return connection.bytesSent();
+  }
+
   /** Whether a file descriptor is available for writing to the socket directly. */
   public boolean hasDescriptor() {
     return descriptor.isPresent();
