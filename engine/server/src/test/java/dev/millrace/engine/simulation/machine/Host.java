@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -91,6 +92,11 @@ public final class Host {
     node = new Node(world, this, bounds, files, arguments);
     network = node.network;
     return node;
+  }
+
+  /** The latest server process, which may have ended. */
+  Optional<Node> node() {
+    return Optional.ofNullable(node);
   }
 
   /** Sets the replication stream's buffer sizes and limits, for servers started after this call. */
