@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests a rolling upgrade from an earlier release, and the downgrade back, while clients write.
- * Follows the procedure in the changelog.
+ * Follows the procedure in docs/upgrading.md.
  */
 @Tag("server")
 @Tag("long")
@@ -40,7 +40,10 @@ class RollingUpgradeTest {
     "0.5.0, VOTERS",
     "0.6.0, SENTINEL",
     "0.6.0, CLUSTER",
-    "0.6.0, VOTERS"
+    "0.6.0, VOTERS",
+    "0.7.0, SENTINEL",
+    "0.7.0, CLUSTER",
+    "0.7.0, VOTERS"
   })
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void upgradeAndDowngradeShouldLoseNoAcknowledgedWrite(String version, Kind kind)

@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.RespClient;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -109,6 +110,21 @@ class HistoryFetchTest {
 
     assertThat(field(successor, "log_covers_replicas")).isEqualTo("1");
     assertThat(firstOffset(successor)).isEqualTo(first).isPositive();
+  }
+
+  @Test
+  @Simulated
+  void infoShouldReportTheCoverageOnceInEitherRole() {
+    SimulatedServer master = node();
+    SimulatedServer replica = joining(master);
+
+    for (SimulatedServer server : List.of(master, replica)) {
+      assertThat(
+              server.client().text("INFO", "replication").lines().map(line -> line.split(":")[0]))
+          .doesNotHaveDuplicates()
+          .contains("log_covers_replicas");
+    }
+    assertThat(field(master, "log_covers_replicas")).isEqualTo("1");
   }
 
   @Test

@@ -188,6 +188,9 @@ public final class HistoryFetch implements Periodic {
 
   /** Writes the INFO fields of a replica. */
   public void write(InfoWriter out) {
+    if (!link.isSet()) {
+      return;
+    }
     Coverage coverage = coverage();
     FetchState idle = reasonToIdle(coverage);
     coverage.write(out, idle != null ? idle : state);

@@ -175,18 +175,22 @@ class TransferSocketTest {
 
       assertThatThrownBy(
               () -> {
+                long moved = -1;
                 while (link.clock.seconds() <= activeAtSecond.get() + 2 * TIMEOUT_SECONDS) {
-                  long before = link.sent;
+                  long before = moved;
                   link.sendUntilItWaits();
                   // The kernel can still find room, for as long as the buffers settle.
-                  if (link.sent > before) {
+                  moved = link.sent + link.loopback.taken().bytesSent();
+                  if (moved > before) {
                     activeAtSecond.set(link.clock.seconds());
                   }
                   link.clock.advance(1, TimeUnit.SECONDS);
                 }
               })
           .hasMessage("the replica neither read nor sent any data for 60 s");
-      assertThat(link.clock.seconds() - activeAtSecond.get()).isEqualTo(TIMEOUT_SECONDS + 1);
+      // The transfer sees a write of the event loop in the same turn as the test, or in the next.
+      assertThat(link.clock.seconds() - activeAtSecond.get())
+          .isBetween(TIMEOUT_SECONDS + 1L, TIMEOUT_SECONDS + 2L);
     }
   }
 
