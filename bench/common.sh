@@ -4,7 +4,7 @@ home=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.." && pwd)
 # Shares the launcher's build directory: both builds need the same classes.
 build_directory=target/launcher
 output=$home/bench/$build_directory
-lib=$output/lib
+jar=$output/benchmarks.jar
 built=$output/.built
 
 # shellcheck source=config/jdk.sh
@@ -13,7 +13,7 @@ require_jdk
 
 build_when_needed() {
   local log
-  if [ -e "$built" ] && [ -z "$(find "$home"/{,engine/}pom.xml \
+  if [ -e "$built" ] && [ -z "$(find "$home"/{,engine/}pom.xml "$home/config/jvm.flags" \
     "$home"/{backlog,aof-replication,engine/*,bench}/{pom.xml,src/main} -newer "$built" -type f -print -quit)" ]; then
     return 0
   fi
@@ -29,5 +29,15 @@ build_when_needed() {
   touch "$built"
 }
 
+# prepare ARGUMENT…: builds the benchmarks, and this checkout's server unless the arguments name another.
+prepare() {
+  build_when_needed
+  [[ " $* " == *" --launcher"[\ =]* ]] || "$home/millrace" server --version >/dev/null
+}
+
+# Scripts append their own JVM flags, then "${main[@]}".
 # shellcheck disable=SC2034
-jvm=("@$home/config/jvm.flags" -Dlogback.configurationFile="$home/bench/logback.xml")
+java=("$jdk/bin/java" "@$home/config/jvm.flags" -XX:+UseSerialGC -Dmillrace.home="$home"
+  -Dlogback.configurationFile=dev/millrace/bench/logback.xml -cp "$jar")
+# shellcheck disable=SC2034
+main=(dev.millrace.bench.Scripts "$(basename "$(readlink -f "$0")")" "$@")

@@ -67,6 +67,19 @@
   </dependencies>
 
   <build>
+    <finalName>benchmarks</finalName>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <resource>
+        <directory>../config</directory>
+        <includes>
+          <include>jvm.flags</include>
+        </includes>
+        <targetPath>dev/millrace/bench</targetPath>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -80,10 +93,25 @@
               <version>${jmh.version}</version>
             </path>
           </annotationProcessorPaths>
+          <excludes>**/JmhLauncher.java</excludes>
         </configuration>
+        <executions>
+          <execution>
+            <id>launcher</id>
+            <goals>
+              <goal>compile</goal>
+            </goals>
+            <configuration>
+              <release>17</release>
+              <proc>none</proc>
+              <includes>**/JmhLauncher.java</includes>
+              <excludes combine.self="override"/>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
-        <!-- The scripts in this directory put lib/ on the class path. -->
+        <!-- The jar's manifest puts lib/ on the class path. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
@@ -103,7 +131,13 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <outputDirectory>${project.build.directory}/lib</outputDirectory>
+          <archive>
+            <manifest>
+              <mainClass>dev.millrace.bench.JmhLauncher</mainClass>
+              <addClasspath>true</addClasspath>
+              <classpathPrefix>lib/</classpathPrefix>
+            </manifest>
+          </archive>
         </configuration>
       </plugin>
     </plugins>

@@ -2,33 +2,18 @@ package dev.millrace.bench;
 
 import dev.millrace.backlog.Backlog;
 import dev.millrace.engine.memory.Region;
-import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
-import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
-import org.openjdk.jmh.annotations.Measurement;
-import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
-import org.openjdk.jmh.annotations.OutputTimeUnit;
-import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
-import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * Measures appending SET commands to the backlog. Like the executor, it publishes in batches, here
  * of 16 commands. Includes block allocation and trimming. The baseline is a copy into a circular
  * array.
  */
-@State(Scope.Thread)
-@BenchmarkMode(Mode.AverageTime)
-@OutputTimeUnit(TimeUnit.NANOSECONDS)
-@Fork(1)
-@Warmup(iterations = 5, time = 1)
-@Measurement(iterations = 5, time = 1)
 @SuppressWarnings("NullAway.Init")
-public class BacklogBenchmark {
+public class BacklogBenchmark extends Microbenchmark {
   private static final int ROUND = 16;
   private static final int BLOCK_BYTES = 1 << 20;
   private static final long RETAIN_BYTES = 1L << 20;

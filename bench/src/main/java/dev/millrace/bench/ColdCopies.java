@@ -1,6 +1,7 @@
 package dev.millrace.bench;
 
-import dev.millrace.bench.comparison.Markdown;
+import dev.millrace.bench.comparison.Percentile;
+import dev.millrace.bench.comparison.Table;
 import dev.millrace.engine.memory.Pages;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
@@ -9,7 +10,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Histogram;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -26,7 +26,6 @@ import picocli.CommandLine.Option;
     sortOptions = false,
     showDefaultValues = true,
     description = "Measure the speed of copying memory that has been idle for a long time.")
-@SuppressWarnings("NullAway.Init") // picocli initializes the option fields
 public final class ColdCopies implements Callable<Integer> {
   private static final long SEED = 20_26;
   private static final int COPY_BYTES = 1000;
@@ -38,45 +37,30 @@ public final class ColdCopies implements Callable<Integer> {
   @Option(
       names = "--megabytes",
       split = ",",
-      description = "Megabytes to copy; 2 MB stay in the CPU caches and do not get cold.",
-      defaultValue = "2,1024,4096")
-  private List<Integer> megabytes;
+      description = "Megabytes to copy; 2 MB stay in the CPU caches and do not get cold.")
+  private List<Integer> megabytes = List.of(2, 1024, 4096);
 
-  @Option(names = "--seconds", description = "Duration of each measurement.", defaultValue = "15")
-  private int seconds;
+  @Option(names = "--seconds", description = "Duration of each measurement.")
+  private int seconds = 15;
 
-  @Option(
-      names = "--cold-seconds",
-      description = "Idle time before each copy.",
-      defaultValue = "10")
-  private int coldSeconds;
-
-  /** Runs the measurement. */
-  public static void main(String[] arguments) {
-    System.exit(new CommandLine(new ColdCopies()).execute(arguments));
-  }
+  @Option(names = "--cold-seconds", description = "Idle time before each copy.")
+  private int coldSeconds = 10;
 
   @Override
   public Integer call() throws InterruptedException {
-    System.out.print(
-        Markdown.head("memory | copies | mean µs | p50 | p90 | p99 | p99.9 | longest"));
+    Table table = new Table();
     for (int size : megabytes) {
       for (boolean huge : new boolean[] {true, false}) {
         Histogram nanos = measure((long) size << 20, huge);
-        System.out.print(
-            Markdown.row(
-                "%d MB, %s pages | %,d | %.1f | %.1f | %.1f | %.1f | %.1f | %,.0f",
-                size,
-                huge ? "huge" : "small",
-                nanos.getTotalCount(),
-                nanos.getMean() / 1e3,
-                nanos.getValueAtPercentile(50) / 1e3,
-                nanos.getValueAtPercentile(90) / 1e3,
-                nanos.getValueAtPercentile(99) / 1e3,
-                nanos.getValueAtPercentile(99.9) / 1e3,
-                nanos.getMaxValue() / 1e3));
+        table.contender(size + " MB, " + (huge ? "huge" : "small") + " pages");
+        table.count("copies", nanos.getTotalCount());
+        table.decimal("mean, µs", nanos.getMean() / 1e3);
+        for (Percentile each : Percentile.values()) {
+          table.decimal(each.title + ", µs", each.of(nanos) / 1e3);
+        }
       }
     }
+    System.out.print(table.markdown("Copies of " + COPY_BYTES + " bytes."));
     return 0;
   }
 

@@ -11,29 +11,21 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.annotations.Benchmark;
-import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Fork;
-import org.openjdk.jmh.annotations.Measurement;
-import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
-import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * Compares the off-heap dict, including hashing, with {@link HashMap}, using 16-byte keys in random
  * order. The setup favors the HashMap: its keys are strings with cached hashes, which a server
  * would first have to create from the received bytes.
  */
-@BenchmarkMode(Mode.AverageTime)
-@OutputTimeUnit(TimeUnit.NANOSECONDS)
-@Fork(value = 1, jvmArgsAppend = "-Xmx1g")
-@Warmup(iterations = 5, time = 1)
-@Measurement(iterations = 5, time = 1)
-public class DictBenchmark {
+@Fork(value = Microbenchmark.FORKS, jvmArgsAppend = "-Xmx1g")
+public class DictBenchmark extends Microbenchmark {
   private static final long SEED = 0x4d696c6cL;
   private static final int ENTRY_BYTES = Requests.KEY_BYTES + 8;
 

@@ -14,7 +14,9 @@ import dev.millrace.backlog.ReplicationId;
 import dev.millrace.backlog.StreamEvent;
 import dev.millrace.backlog.StreamRing;
 import dev.millrace.engine.recovery.UnitScanner;
+import dev.millrace.process.ServerProcess;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -31,7 +33,7 @@ final class DiskStream implements AutoCloseable {
   private static final int RING_EVENTS = 4096;
   private static final long POLL_NANOS = TimeUnit.MICROSECONDS.toNanos(20);
 
-  private final ScratchDirectory directory = ScratchDirectory.create();
+  private final Path directory = ServerProcess.newDirectory("millrace-bench-");
   private final SegmentedLog log;
   private final Backlog backlog;
   private final StreamRing ring;
@@ -41,7 +43,7 @@ final class DiskStream implements AutoCloseable {
     log =
         LogForReplicas.startIn(
             LogOptions.DEFAULTS.withFsync(FsyncPolicy.NO),
-            directory.path().resolve("log"),
+            directory.resolve("log"),
             new UnitScanner(),
             System::currentTimeMillis,
             0,
@@ -121,6 +123,6 @@ final class DiskStream implements AutoCloseable {
     ring.close();
     log.close();
     backlog.close();
-    directory.close();
+    ServerProcess.delete(directory);
   }
 }

@@ -11,31 +11,18 @@ import dev.millrace.engine.json.path.PathSearch;
 import dev.millrace.engine.json.text.JsonParser;
 import dev.millrace.engine.json.text.Numbers;
 import dev.millrace.engine.json.text.Text;
-import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
-import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
-import org.openjdk.jmh.annotations.Measurement;
-import org.openjdk.jmh.annotations.Mode;
-import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
-import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * Measures how long it takes to parse a 300-byte JSON document, and to parse and evaluate a JSON
  * path.
  */
-@State(Scope.Thread)
-@BenchmarkMode(Mode.AverageTime)
-@OutputTimeUnit(TimeUnit.NANOSECONDS)
-@Fork(1)
-@Warmup(iterations = 5, time = 1)
-@Measurement(iterations = 5, time = 1)
-public class JsonBenchmark {
+public class JsonBenchmark extends Microbenchmark {
   /** The path to evaluate. */
   @State(Scope.Thread)
   public static class Query {

@@ -5,14 +5,9 @@ import dev.millrace.bench.load.Form;
 import dev.millrace.bench.load.Measured;
 import dev.millrace.engine.config.ConfigFileException;
 import java.io.IOException;
-import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
-import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
 import org.openjdk.jmh.annotations.Measurement;
-import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
-import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
@@ -24,14 +19,11 @@ import org.openjdk.jmh.annotations.Warmup;
  * Measures the whole life of a key in a server that removes keys as fast as it gets new ones: the
  * SET, the expiry or eviction, and both in the AOF. Results are per key, with 64-byte values.
  */
-@BenchmarkMode(Mode.AverageTime)
-@OutputTimeUnit(TimeUnit.NANOSECONDS)
-@Fork(1)
 @Warmup(iterations = 5, time = 2)
 @Measurement(iterations = 5, time = 2)
 @OperationsPerInvocation(KeyLifeBenchmark.KEYS)
 @SuppressWarnings("NullAway.Init")
-public class KeyLifeBenchmark {
+public class KeyLifeBenchmark extends Microbenchmark {
   static final int KEYS = 1 << 14;
 
   /** A server that gets only new keys. */

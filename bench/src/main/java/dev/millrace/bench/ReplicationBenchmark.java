@@ -1,13 +1,12 @@
 package dev.millrace.bench;
 
+import dev.millrace.bench.replication.PartialResync;
 import dev.millrace.bench.servers.PlainClient;
 import dev.millrace.engine.config.ConfigFileException;
 import java.io.BufferedReader;
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
@@ -16,33 +15,20 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
-import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
-import org.openjdk.jmh.annotations.Measurement;
-import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
-import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
-import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * Measures the steps that bring a replica up to date: a snapshot, a partial resync from the AOF,
  * and applying the replication stream. Results are per key or per SET, with 64-byte values.
  */
-@State(Scope.Thread)
-@BenchmarkMode(Mode.AverageTime)
-@OutputTimeUnit(TimeUnit.NANOSECONDS)
-@Fork(1)
-@Warmup(iterations = 5, time = 1)
-@Measurement(iterations = 5, time = 1)
 @OperationsPerInvocation(ReplicationBenchmark.KEYS)
 @SuppressWarnings("NullAway.Init")
-public class ReplicationBenchmark {
+public class ReplicationBenchmark extends Microbenchmark {
   static final int KEYS = 100_000;
 
   /**
@@ -144,27 +130,10 @@ public class ReplicationBenchmark {
 
   /** PSYNC from the first offset, which the master serves from its AOF by {@code sendfile}. */
   @Benchmark
-  public long resyncFromDisk(Master master) throws IOException {
-    InetSocketAddress address =
-        new InetSocketAddress(InetAddress.getLoopbackAddress(), master.server.port());
-    try (SocketChannel link = SocketChannel.open(address)) {
-      link.write(ByteBuffer.wrap(latin1(PlainClient.command("PSYNC", master.replicationId, "1"))));
-      String reply =
-          new String(
-              link.socket().getInputStream().readNBytes("+CONTINUE".length()),
-              StandardCharsets.US_ASCII);
-      if (!reply.equals("+CONTINUE")) {
-        throw new IOException("no partial resync: " + reply);
-      }
-      long bytes = 0;
-      while (bytes < master.streamBytes) {
-        int read = link.read(master.received.clear());
-        if (read < 0) {
-          throw new EOFException("the master has closed the link");
-        }
-        bytes += read;
-      }
-      return bytes;
+  public void resyncFromDisk(Master master) throws IOException {
+    try (SocketChannel link =
+        PartialResync.open(master.server.port(), master.replicationId, "plain")) {
+      PartialResync.discard(link, master.streamBytes, master.received);
     }
   }
 

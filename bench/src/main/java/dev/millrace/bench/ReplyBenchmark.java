@@ -6,33 +6,18 @@ import dev.millrace.engine.protocol.ReplyPool;
 import dev.millrace.engine.protocol.ReplySink;
 import dev.millrace.engine.protocol.ReplyWriter;
 import dev.millrace.engine.protocol.RequestBuffer;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.annotations.Benchmark;
-import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
-import org.openjdk.jmh.annotations.Measurement;
-import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
-import org.openjdk.jmh.annotations.OutputTimeUnit;
-import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
-import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * Measures encoding replies into pooled buffers, including their return to the pool. Results are
  * per reply.
  */
-@State(Scope.Thread)
-@BenchmarkMode(Mode.AverageTime)
-@OutputTimeUnit(TimeUnit.NANOSECONDS)
-@Fork(1)
-@Warmup(iterations = 5, time = 1)
-@Measurement(iterations = 5, time = 1)
 @SuppressWarnings("NullAway.Init")
-public class ReplyBenchmark {
+public class ReplyBenchmark extends Microbenchmark {
   private static final int BATCH = 64;
 
   /** A sink that discards replies immediately. */

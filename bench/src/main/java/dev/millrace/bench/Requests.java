@@ -1,9 +1,11 @@
 package dev.millrace.bench;
 
+import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Locale;
 import java.util.function.LongFunction;
 
@@ -25,18 +27,11 @@ final class Requests {
   }
 
   static byte[] set(long number) {
-    return ascii(
-        "*3\r\n$3\r\nSET\r\n$16\r\n"
-            + key(number)
-            + "\r\n$"
-            + VALUE_BYTES
-            + "\r\n"
-            + VALUE
-            + "\r\n");
+    return encode("SET", key(number), VALUE);
   }
 
   static byte[] get(long number) {
-    return ascii("*2\r\n$3\r\nGET\r\n$16\r\n" + key(number) + "\r\n");
+    return encode("GET", key(number));
   }
 
   /** Copies the bytes into an off-heap region of the same length. */
@@ -46,8 +41,8 @@ final class Requests {
     return region;
   }
 
-  private static byte[] ascii(String text) {
-    return text.getBytes(StandardCharsets.US_ASCII);
+  private static byte[] encode(String... arguments) {
+    return RequestWriter.encode(StandardCharsets.US_ASCII, List.of(arguments));
   }
 
   /** A pipeline of {@code count} requests for distinct keys. */

@@ -1,11 +1,12 @@
 package dev.millrace.bench;
 
 import dev.millrace.engine.memory.Region;
+import dev.millrace.process.ServerProcess;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.concurrent.TimeUnit;
 import net.openhft.chronicle.bytes.Bytes;
 import net.openhft.chronicle.queue.ChronicleQueue;
 import net.openhft.chronicle.queue.ExcerptAppender;
@@ -13,12 +14,10 @@ import net.openhft.chronicle.queue.RollCycles;
 import net.openhft.chronicle.queue.impl.single.SingleChronicleQueueBuilder;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
 import org.openjdk.jmh.annotations.Level;
 import org.openjdk.jmh.annotations.Measurement;
 import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
-import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
@@ -35,11 +34,9 @@ import org.openjdk.jmh.annotations.Warmup;
  * 1 or 64 records per write. The third appends each record to a Chronicle Queue.
  */
 @BenchmarkMode(Mode.SingleShotTime)
-@OutputTimeUnit(TimeUnit.NANOSECONDS)
-@Fork(1)
 @Warmup(iterations = 8)
 @Measurement(iterations = 12)
-public class SegmentAppendBenchmark {
+public class SegmentAppendBenchmark extends Microbenchmark {
   private static final int RECORDS = 1 << 18;
   private static final int ROUND = 64;
 
@@ -97,19 +94,17 @@ public class SegmentAppendBenchmark {
   @State(Scope.Thread)
   @SuppressWarnings("NullAway.Init")
   public static class PlainFile {
-    private ScratchDirectory directory;
+    private Path directory;
     private FileChannel channel;
     private ByteBuffer round;
 
     /** Creates an empty file. */
     @Setup(Level.Iteration)
     public void open(Command command) throws IOException {
-      directory = ScratchDirectory.create();
+      directory = ServerProcess.newDirectory("millrace-bench-");
       channel =
           FileChannel.open(
-              directory.path().resolve("plain"),
-              StandardOpenOption.CREATE_NEW,
-              StandardOpenOption.WRITE);
+              directory.resolve("plain"), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
       round = ByteBuffer.allocateDirect((int) command.bytes.bytes() * ROUND);
     }
 
@@ -132,7 +127,7 @@ public class SegmentAppendBenchmark {
     @TearDown(Level.Iteration)
     public void close() throws IOException {
       channel.close();
-      directory.close();
+      ServerProcess.delete(directory);
     }
   }
 
@@ -140,7 +135,7 @@ public class SegmentAppendBenchmark {
   @State(Scope.Thread)
   @SuppressWarnings("NullAway.Init")
   public static class Chronicle {
-    private ScratchDirectory directory;
+    private Path directory;
     private ChronicleQueue queue;
     private ExcerptAppender appender;
     private Bytes<?> excerpt;
@@ -148,9 +143,9 @@ public class SegmentAppendBenchmark {
     /** Creates an empty queue. */
     @Setup(Level.Iteration)
     public void open() {
-      directory = ScratchDirectory.create();
+      directory = ServerProcess.newDirectory("millrace-bench-");
       queue =
-          SingleChronicleQueueBuilder.single(directory.path().toFile())
+          SingleChronicleQueueBuilder.single(directory.toFile())
               .rollCycle(RollCycles.FAST_DAILY)
               .build();
       appender = queue.createAppender();
@@ -163,7 +158,7 @@ public class SegmentAppendBenchmark {
       excerpt.releaseLast();
       appender.close();
       queue.close();
-      directory.close();
+      ServerProcess.delete(directory);
     }
   }
 

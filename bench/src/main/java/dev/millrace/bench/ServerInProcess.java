@@ -10,6 +10,7 @@ import dev.millrace.engine.server.Server;
 import dev.millrace.process.ServerProcess;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -20,7 +21,7 @@ import java.util.List;
  * <p>Owned by: the benchmark's thread.
  */
 final class ServerInProcess {
-  private final ScratchDirectory directory = ScratchDirectory.create();
+  private final Path directory = ServerProcess.newDirectory("millrace-bench-");
   private final Server server;
   private final PlainClient client;
 
@@ -33,7 +34,7 @@ final class ServerInProcess {
                 "--port",
                 Integer.toString(ServerProcess.freePort()),
                 "--dir",
-                directory.path().toString(),
+                directory.toString(),
                 "--save",
                 ""));
     arguments.addAll(List.of(directives));
@@ -59,9 +60,11 @@ final class ServerInProcess {
   }
 
   void stop() throws IOException, InterruptedException {
-    try (directory) {
+    try {
       client.close();
       server.stop();
+    } finally {
+      ServerProcess.delete(directory);
     }
   }
 }

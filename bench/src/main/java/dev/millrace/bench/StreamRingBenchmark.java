@@ -6,29 +6,18 @@ import dev.millrace.backlog.StreamEvent;
 import dev.millrace.backlog.StreamRing;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
-import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
-import org.openjdk.jmh.annotations.Measurement;
-import org.openjdk.jmh.annotations.Mode;
-import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
-import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * Measures what it costs the executor to publish a new replication offset to the threads that write
  * the AOF and feed replicas.
  */
 @State(Scope.Benchmark)
-@BenchmarkMode(Mode.AverageTime)
-@OutputTimeUnit(TimeUnit.NANOSECONDS)
-@Fork(1)
-@Warmup(iterations = 5, time = 1)
-@Measurement(iterations = 5, time = 1)
 @SuppressWarnings("NullAway.Init")
-public class StreamRingBenchmark {
+public class StreamRingBenchmark extends Microbenchmark {
   private static final int CAPACITY = 4096;
   private static final int RECORD_BYTES = 107;
   private static final long IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);

@@ -2,32 +2,26 @@ package dev.millrace.bench.applications;
 
 import static dev.millrace.bench.comparison.Markdown.format;
 
+import dev.millrace.bench.comparison.ChartFile;
 import dev.millrace.bench.comparison.ComparisonCommand;
 import dev.millrace.bench.comparison.Figure;
 import dev.millrace.bench.comparison.MachineOptions;
-import dev.millrace.bench.comparison.Reports;
 import dev.millrace.bench.comparison.Resources;
 import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.Durability;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The {@code bench/applications} benchmark: its options and main loop. */
 @Command(
     name = "bench/applications",
-    mixinStandardHelpOptions = true,
-    showDefaultValues = true,
-    sortOptions = false,
     description = "Compares Millrace with Redis and Valkey under real applications.")
 @SuppressWarnings("NullAway.Init") // picocli and readOptions() initialize the fields
 public final class ApplicationsRun extends ComparisonCommand {
@@ -46,35 +40,13 @@ public final class ApplicationsRun extends ComparisonCommand {
   @Option(names = "--replica-warmup-seconds", description = "Its further warm-up with the replica.")
   private double replicaWarmupSeconds = 5;
 
-  @Option(names = "--out", description = "Also write the report into this Markdown file.")
-  private @Nullable Path out;
-
-  @Option(names = "--chart", description = "Draw the ratios into this SVG file.")
-  private @Nullable Path chart;
+  @Mixin private ChartFile chart;
 
   private Report report;
-
-  ApplicationsRun(Contender checkout) {
-    super(checkout);
-  }
-
-  public static void main(String[] arguments) throws IOException {
-    System.exit(new CommandLine(new ApplicationsRun(Contender.millrace())).execute(arguments));
-  }
 
   @Override
   protected String report() {
     return method() + report.markdown();
-  }
-
-  @Override
-  protected void save(String markdown) throws IOException {
-    if (out != null) {
-      Files.writeString(out, markdown);
-    }
-    if (chart != null && isComplete()) {
-      Files.writeString(chart, report.chart());
-    }
   }
 
   @Override
@@ -83,11 +55,7 @@ public final class ApplicationsRun extends ComparisonCommand {
     require(
         seconds >= 0 && warmupSeconds >= 0 && replicaWarmupSeconds >= 0,
         "a time must not be negative");
-    require(
-        !spec.commandLine().getParseResult().hasMatchedOption("--clusters"),
-        "--clusters: the applications need standalone servers");
-    Reports.requireDirectoryOf("--out", out);
-    Reports.requireDirectoryOf("--chart", chart);
+    require(!isGiven("--clusters"), "--clusters: the applications need standalone servers");
     require(!lineup.ratedTitles().isEmpty(), "a comparison needs at least two servers");
     report = new Report(lineup);
   }
@@ -104,13 +72,16 @@ public final class ApplicationsRun extends ComparisonCommand {
   }
 
   @Override
-  protected void measure() throws InterruptedException {
+  protected void measure() throws IOException, InterruptedException {
     for (Application application : applications) {
       try {
         measure(application);
       } catch (IOException e) {
         recordFailure(application.title(), e);
       }
+    }
+    if (isComplete()) {
+      chart.write(report::chart);
     }
   }
 
@@ -119,11 +90,10 @@ public final class ApplicationsRun extends ComparisonCommand {
     String title = application.title();
     try (Resources resources = new Resources();
         Driver driver = application.start(progress::println)) {
-      progress.println(title + ": starting the servers");
+
       Map<Contender, RunningServer> servers = new LinkedHashMap<>();
       for (Contender each : lineup.all()) {
-        RunningServer server =
-            new RunningServer(each, List.of(), Durability.EVERYSEC.directives(), resources);
+        RunningServer server = start(each, Durability.EVERYSEC.directives(), resources);
         server.call("CONFIG SET repl-diskless-sync-delay 0");
         servers.put(each, server);
       }

@@ -1,18 +1,19 @@
 package dev.millrace.bench.applications;
 
+import static dev.millrace.bench.comparison.Markdown.cells;
 import static dev.millrace.bench.comparison.Markdown.format;
 
+import dev.millrace.bench.comparison.BarChart;
 import dev.millrace.bench.comparison.Comparison;
 import dev.millrace.bench.comparison.Figure;
 import dev.millrace.bench.comparison.Lineup;
 import dev.millrace.bench.comparison.Markdown;
-import dev.millrace.bench.comparison.RatioChart;
+import dev.millrace.bench.comparison.Quartiles;
+import dev.millrace.bench.comparison.RatioSummary;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -52,7 +53,7 @@ final class Report {
   }
 
   String chart() {
-    return RatioChart.svg(rows().map(Row::comparison).toList(), rated, "operation");
+    return BarChart.svg(rows().map(Row::comparison).toList(), rated, "operation");
   }
 
   private Stream<Row> rows() {
@@ -80,11 +81,9 @@ final class Report {
   }
 
   private static double mean(List<Row> rows, String server, Figure figure) {
-    return Math.exp(
-        rows.stream()
-            .mapToDouble(row -> Math.log(row.comparison().ratioToBestPeer(server, figure).median()))
-            .average()
-            .orElseThrow());
+    Stream<Quartiles> ratios =
+        rows.stream().map(row -> row.comparison().ratioToBestPeer(server, figure));
+    return RatioSummary.of(ratios.mapToDouble(Quartiles::median)).geometricMean();
   }
 
   private String memory(Row row) {
@@ -92,9 +91,5 @@ final class Report {
         + cells(
             servers,
             server -> format("%,d", Objects.requireNonNull(row.residentBytes().get(server)) >> 20));
-  }
-
-  private static String cells(List<String> titles, Function<String, String> cell) {
-    return titles.stream().map(title -> " | " + cell.apply(title)).collect(Collectors.joining());
   }
 }

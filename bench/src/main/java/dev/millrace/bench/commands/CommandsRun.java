@@ -3,33 +3,28 @@ package dev.millrace.bench.commands;
 import static dev.millrace.bench.comparison.Markdown.format;
 
 import dev.millrace.bench.commands.Workload.Kind;
+import dev.millrace.bench.comparison.ChartFile;
 import dev.millrace.bench.comparison.Comparison;
 import dev.millrace.bench.comparison.ComparisonCommand;
 import dev.millrace.bench.comparison.Lineup;
-import dev.millrace.bench.comparison.Reports;
 import dev.millrace.bench.comparison.Resources;
 import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.servers.ClusterNodes;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.Durability;
+import dev.millrace.bench.servers.Time;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The {@code bench/commands} benchmark: its options and main loop. */
 @Command(
     name = "bench/commands",
-    mixinStandardHelpOptions = true,
-    showDefaultValues = true,
-    sortOptions = false,
     description = "Measures the CPU time of each kind of request beside Redis and Valkey.")
 @SuppressWarnings("NullAway.Init") // picocli and readOptions() initialize the fields
 public final class CommandsRun extends ComparisonCommand {
@@ -47,19 +42,10 @@ public final class CommandsRun extends ComparisonCommand {
       description = "A JVM runs each row until its JIT compiler is idle, for at most this long.")
   private double warmupSeconds = 5;
 
-  @Option(names = "--chart", description = "Draw the sorted ratios into this SVG file.")
-  private @Nullable Path chart;
+  @Mixin private ChartFile chart;
 
   private List<Workload> selected;
   private Results results;
-
-  CommandsRun(Contender checkout) {
-    super(checkout);
-  }
-
-  public static void main(String[] arguments) throws IOException {
-    System.exit(new CommandLine(new CommandsRun(Contender.millrace())).execute(arguments));
-  }
 
   @Override
   protected void readOptions() throws IOException {
@@ -67,7 +53,6 @@ public final class CommandsRun extends ComparisonCommand {
         Catalog.workloads().stream().filter(each -> only.matcher(each.title()).find()).toList();
     require(!selected.isEmpty(), "--only: no row contains '" + only + "'");
     require(rounds >= 1, "--rounds must be at least 1");
-    Reports.requireDirectoryOf("--chart", chart);
     require(!lineup.ratedTitles().isEmpty(), "a comparison needs at least two servers");
     results = new Results(Lineup.titles(lineup.all()));
   }
@@ -78,16 +63,10 @@ public final class CommandsRun extends ComparisonCommand {
   }
 
   @Override
-  protected void save(String markdown) throws IOException {
-    if (chart != null && isComplete()) {
-      Files.writeString(chart, results.chart());
-    }
-  }
-
-  @Override
   protected void measure() throws IOException, InterruptedException {
     measure(selected.stream().filter(each -> each.kind() != Kind.CLUSTER).toList());
     measure(selected.stream().filter(each -> each.kind() == Kind.CLUSTER).toList());
+    chart.write(results::chart);
   }
 
   /**
@@ -101,20 +80,14 @@ public final class CommandsRun extends ComparisonCommand {
     try (Resources resources = new Resources()) {
       Map<String, RunningServer> servers = new LinkedHashMap<>();
       for (Contender each : lineup.all()) {
-        progress.println("starting " + each.title());
+
         Contender started =
             workloads.getFirst().kind() == Kind.CLUSTER ? ClusterNodes.of(each) : each;
-        RunningServer server =
-            new RunningServer(started, List.of(), Durability.EVERYSEC.directives(), resources);
-        servers.put(each.title(), server);
+        servers.put(each.title(), start(started, Durability.EVERYSEC.directives(), resources));
       }
       Measurement measurement =
           new Measurement(
-              servers,
-              lineup.peerTitles(),
-              rounds,
-              (long) (seconds * 1e9),
-              (long) (warmupSeconds * 1e9));
+              servers, lineup.peerTitles(), rounds, Time.nanos(seconds), Time.nanos(warmupSeconds));
       for (Kind kind : Kind.values()) {
         measure(measurement, workloads.stream().filter(each -> each.kind() == kind).toList());
       }

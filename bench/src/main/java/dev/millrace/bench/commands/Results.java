@@ -6,6 +6,7 @@ import dev.millrace.bench.commands.Workload.Kind;
 import dev.millrace.bench.comparison.Comparison;
 import dev.millrace.bench.comparison.Figure;
 import dev.millrace.bench.comparison.Markdown;
+import dev.millrace.bench.comparison.RatioSummary;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -78,8 +79,7 @@ final class Results {
         "%s | %d | %.2f | %d | %.2f",
         title,
         comparisons.size(),
-        Math.exp(
-            comparisons.stream().mapToDouble(row -> Math.log(ratio(row))).average().orElseThrow()),
+        RatioSummary.of(comparisons.stream().mapToDouble(this::ratio)).geometricMean(),
         comparisons.stream().filter(row -> ratio(row) > 1).count(),
         ratio(slowestFirst(comparisons).getFirst()));
   }

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
@@ -17,6 +18,8 @@ import java.util.stream.IntStream;
  * <p>Owned by: the benchmark's main thread.
  */
 public final class Comparison {
+  private static final double LISTED_THREAD_SHARE_MIN = 0.02;
+
   private final String title;
   private final List<String> peers;
   private final List<Map<String, Sample>> rounds = new ArrayList<>();
@@ -51,6 +54,22 @@ public final class Comparison {
 
   public double median(String contender, ToDoubleFunction<Sample> figure) {
     return Quartiles.of(samples(contender).stream().mapToDouble(figure)).median();
+  }
+
+  /**
+   * Lists a server's busiest threads by their mean CPU time, divided by what {@code unit} returns
+   * for each sample. A median would hide a thread that is active in only a few samples.
+   */
+  public String busiestThreads(String contender, ToDoubleFunction<Sample> unit) {
+    Map<String, Double> means = new TreeMap<>();
+    for (Sample sample : samples(contender)) {
+      double divisor = unit.applyAsDouble(sample) * rounds();
+      sample
+          .threadNanos()
+          .forEach((name, nanos) -> means.merge(name, nanos / divisor, Double::sum));
+    }
+    double total = means.values().stream().mapToDouble(Double::doubleValue).sum();
+    return Markdown.largestFirst(means, LISTED_THREAD_SHARE_MIN * total);
   }
 
   /**

@@ -24,6 +24,11 @@ public record Lineup(List<Contender> ours, List<Contender> others, List<Contende
     return peers.stream().anyMatch(peer -> peer.program().equals(contender.program()));
   }
 
+  /** Whether the contender is this build, or another that is given as "PATH/millrace server". */
+  public boolean runsMillrace(Contender contender) {
+    return ours.contains(contender) || contender.program().contains("server");
+  }
+
   /**
    * Chooses the executable of a contender's stock replica. A peer gets its own, because an older
    * Redis could not load its RDB file.

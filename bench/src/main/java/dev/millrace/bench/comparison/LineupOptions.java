@@ -2,8 +2,8 @@ package dev.millrace.bench.comparison;
 
 import dev.millrace.bench.servers.ClusterNodes;
 import dev.millrace.bench.servers.Contender;
+import dev.millrace.bench.servers.Programs;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
 /** Command-line options that select the servers to compare. */
 public final class LineupOptions {
   /** The names that {@code --contenders} accepts. */
-  public static final List<String> ALL =
+  private static final List<String> ALL =
       List.of("millrace", "epoll", "redis7", "redis8", "valkey9");
 
   private static final Pattern VERSION = Pattern.compile("(\\w+) server v=(\\S+)");
@@ -30,10 +30,18 @@ public final class LineupOptions {
       split = ",",
       description =
           "Any of millrace, epoll (Millrace with io-transport epoll), redis7, redis8, valkey9."
-              + " Default: all that are installed; bench/latency leaves out redis7, and"
-              + " bench/applications, bench/commands and bench/replication also epoll. REDIS8 and"
-              + " VALKEY9 name the directories of the last two.")
+              + " The default depends on the benchmark. REDIS8 and VALKEY9 name the directories of the"
+              + " last two.")
   private @Nullable List<String> contenders;
+
+  @Option(names = "--millrace-only", description = "Leave out the peers and --also.")
+  private boolean millraceOnly;
+
+  @Option(names = "--all", paramLabel = "DIRECTIVE=VALUE", description = "For all contenders.")
+  private List<String> forAll = List.of();
+
+  @Option(names = "--millrace", paramLabel = "DIRECTIVE=VALUE", description = "For Millrace only.")
+  private List<String> forMillrace = List.of();
 
   @Option(
       names = "--launcher",
@@ -68,10 +76,12 @@ public final class LineupOptions {
    */
   public Lineup lineup(Contender checkout, List<String> defaults, Consumer<String> warnings)
       throws IOException {
-    Contender millrace = launcher == null ? checkout : Contender.millrace(launcher);
+    Contender build = launcher == null ? checkout : Contender.millrace(launcher);
+    Contender millrace = configured(build).with(directives(forMillrace));
     List<Contender> ours = new ArrayList<>();
     List<Contender> peers = new ArrayList<>();
-    List<Contender> others = new ArrayList<>(also.stream().map(Contender::parse).toList());
+    List<Contender> others = new ArrayList<>();
+    also.forEach(each -> others.add(configured(Contender.parse(each))));
     for (String name : Objects.requireNonNullElse(contenders, defaults)) {
       switch (name) {
         case "millrace" -> ours.add(millrace);
@@ -84,6 +94,10 @@ public final class LineupOptions {
             throw new IllegalArgumentException("--contenders: '" + name + "' is not one of " + ALL);
       }
     }
+    if (millraceOnly) {
+      peers.clear();
+      others.clear();
+    }
     if (clusters) {
       new Lineup(ours, others, peers).all().forEach(each -> others.add(ClusterNodes.of(each)));
     }
@@ -94,6 +108,28 @@ public final class LineupOptions {
       throw new IllegalArgumentException("two contenders have the same title: " + titles);
     }
     return lineup;
+  }
+
+  /** Lists the directives that the user has given, as an addition to a description of settings. */
+  public String describeDirectives() {
+    List<String> given = new ArrayList<>(forAll);
+    forMillrace.forEach(each -> given.add(each + " (Millrace only)"));
+    return given.isEmpty() ? "" : ", except " + String.join(", ", given);
+  }
+
+  /** Adds {@code --all}, which the contender's own directives override. */
+  public Contender configured(Contender server) {
+    return new Contender(server.title(), server.program(), directives(forAll))
+        .with(server.ownDirectives());
+  }
+
+  private static List<String> directives(List<String> given) {
+    List<String> all = new ArrayList<>();
+    for (String each : given) {
+      ComparisonCommand.require(each.indexOf('=') > 0, "'" + each + "' is not DIRECTIVE=VALUE");
+      all.addAll(Contender.words("--" + each.replaceFirst("=", " ")));
+    }
+    return all;
   }
 
   /**
@@ -120,12 +156,9 @@ public final class LineupOptions {
   }
 
   /** Describes a reference server, taking its title from the output of {@code --version}. */
-  private static Contender peer(String program) throws IOException {
-    Process process = new ProcessBuilder(program, "--version").redirectErrorStream(true).start();
-    Matcher version =
-        VERSION.matcher(
-            new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
-    return Contender.redis(
-        version.find() ? version.group(1) + " " + version.group(2) : program, program);
+  private Contender peer(String program) throws IOException {
+    Matcher version = VERSION.matcher(Programs.output(new ProcessBuilder(program, "--version")));
+    String title = version.find() ? version.group(1) + " " + version.group(2) : program;
+    return configured(Contender.redis(title, program));
   }
 }

@@ -1,6 +1,7 @@
 package dev.millrace.bench.comparison;
 
 import dev.millrace.bench.load.LoadGenerator;
+import dev.millrace.bench.servers.Programs;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -38,18 +39,10 @@ public final class MachineOptions {
   /**
    * Pins this process to {@code --client-cpus}. The load generator processes inherit the affinity.
    */
-  public void pinThisProcess() throws IOException, InterruptedException {
-    if (clientCpus == null) {
-      return;
-    }
-    String pid = Long.toString(ProcessHandle.current().pid());
-    Process taskset =
-        new ProcessBuilder("taskset", "-a", "-p", "-c", clientCpus, pid)
-            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-            .redirectError(ProcessBuilder.Redirect.INHERIT)
-            .start();
-    if (taskset.waitFor() != 0) {
-      throw new IOException("cannot pin to cores " + clientCpus);
+  public void pinThisProcess() throws IOException {
+    if (clientCpus != null) {
+      String pid = Long.toString(ProcessHandle.current().pid());
+      Programs.output(new ProcessBuilder("taskset", "-a", "-p", "-c", clientCpus, pid));
     }
   }
 

@@ -1,7 +1,11 @@
 package dev.millrace.bench.comparison;
 
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Markdown formatting for reports. */
@@ -14,17 +18,22 @@ public final class Markdown {
   }
 
   static String table(String head, List<String> rows) {
-    return head(head) + rows.stream().map(Markdown::line).collect(Collectors.joining());
+    String rule = "|---|" + "---:|".repeat(head.split("\\|", -1).length - 1) + "\n";
+    return line(head) + rule + rows.stream().map(Markdown::line).collect(Collectors.joining());
   }
 
-  /** The first two lines of a table. */
-  public static String head(String cells) {
-    return line(cells) + "|---|" + "---:|".repeat(cells.split("\\|", -1).length - 1) + "\n";
+  /** The cells that follow a row's first one. */
+  public static <T> String cells(Collection<T> columns, Function<T, String> cell) {
+    return columns.stream().map(each -> " | " + cell.apply(each)).collect(Collectors.joining());
   }
 
-  /** One further line of a table. */
-  public static String row(String cellsFormat, Object... arguments) {
-    return line(format(cellsFormat, arguments));
+  /** Lists the names whose amounts exceed the threshold. */
+  public static String largestFirst(Map<String, Double> amounts, double threshold) {
+    return amounts.entrySet().stream()
+        .filter(each -> each.getValue() > threshold)
+        .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
+        .map(each -> format("%s %.2f", each.getKey(), each.getValue()))
+        .collect(Collectors.joining(", "));
   }
 
   private static String line(String cells) {

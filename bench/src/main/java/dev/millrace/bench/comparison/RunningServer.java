@@ -77,12 +77,10 @@ public final class RunningServer {
    * Makes the other server a replica, which the caller closes, and waits until it has caught up.
    */
   public Replica attach(MeasuredServer other) throws IOException, InterruptedException {
-    try (PlainClient own = new PlainClient(other.port())) {
-      own.call(
-          ClusterNodes.isNode(server)
-              ? "CLUSTER REPLICATE " + client().call("CLUSTER MYID")
-              : "REPLICAOF 127.0.0.1 " + port(TlsServers.replicatesByTls(server.contender())));
-    }
+    other.call(
+        ClusterNodes.isNode(server)
+            ? "CLUSTER REPLICATE " + client().call("CLUSTER MYID")
+            : "REPLICAOF 127.0.0.1 " + port(TlsServers.replicatesByTls(server.contender())));
     Replica replica = new Replica(other);
     awaitCaughtUp(replica);
     return replica;
@@ -107,8 +105,7 @@ public final class RunningServer {
   /** A connection that stays open from its first use. */
   public PlainClient client() throws IOException {
     if (admin == null) {
-      admin = new PlainClient(server.port());
-      resources.add(admin::close);
+      admin = resources.add(new PlainClient(server.port()));
     }
     return admin;
   }
@@ -153,9 +150,7 @@ public final class RunningServer {
   }
 
   public void call(String command) throws IOException {
-    try (PlainClient client = new PlainClient(server.port())) {
-      client.call(command);
-    }
+    server.call(command);
   }
 
   public boolean hasReplicas() {
@@ -187,10 +182,8 @@ public final class RunningServer {
   }
 
   public void requireSameKeyCount(MeasuredServer replica) throws IOException {
-    try (PlainClient own = new PlainClient(replica.port())) {
-      if (!own.call("DBSIZE").equals(client().call("DBSIZE"))) {
-        throw new IOException(title() + " and its replica differ in their number of keys");
-      }
+    if (!replica.call("DBSIZE").equals(client().call("DBSIZE"))) {
+      throw new IOException(title() + " and its replica differ in their number of keys");
     }
   }
 

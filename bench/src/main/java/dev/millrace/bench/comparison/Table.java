@@ -31,6 +31,10 @@ public final class Table {
     row.add(value);
   }
 
+  public void put(Figures figures) {
+    figures.titles().forEach(title -> put(title, figures.text(title)));
+  }
+
   public void count(String metric, long value) {
     put(metric, Markdown.format("%,d", value));
   }
@@ -61,6 +65,8 @@ public final class Table {
                 + " | "
                 + String.join(" | ", values)
                 + " |".repeat(contenders.size() - values.size())));
-    return head + "\n\n" + Markdown.table("| " + String.join(" | ", contenders), lines);
+    return contenders.isEmpty()
+        ? ""
+        : head + "\n\n" + Markdown.table("| " + String.join(" | ", contenders), lines);
   }
 }

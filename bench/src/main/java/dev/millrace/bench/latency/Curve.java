@@ -1,34 +1,31 @@
 package dev.millrace.bench.latency;
 
 import static dev.millrace.bench.comparison.Markdown.format;
+import static dev.millrace.bench.servers.Time.nanos;
 
+import dev.millrace.bench.comparison.ChartFile;
 import dev.millrace.bench.comparison.Comparison;
 import dev.millrace.bench.comparison.Figure;
 import dev.millrace.bench.comparison.Lineup;
-import dev.millrace.bench.comparison.Reports;
 import dev.millrace.bench.comparison.Resources;
 import dev.millrace.bench.load.Form;
 import dev.millrace.bench.load.LoadGenerator;
 import dev.millrace.bench.load.Traffic;
 import dev.millrace.bench.servers.Contender;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Measures latency and CPU time at several loads. All servers are up at once and take turns. */
 @Command(
     name = "bench/latency",
-    mixinStandardHelpOptions = true,
-    sortOptions = false,
-    showDefaultValues = true,
     description = "Compare latency and CPU time with Redis and Valkey at loads below saturation.",
     footer = "%nFor a write peak with AOF rewrites and a replica, see bench/latency peak --help.")
+@SuppressWarnings("NullAway.Init") // picocli initializes the mixin
 final class Curve extends LatencyCommand {
   private static final Traffic TRAFFIC =
       new Traffic(Form.MIX, CONNECTIONS, 1, 64, Traffic.Security.PLAIN);
@@ -62,18 +59,11 @@ final class Curve extends LatencyCommand {
   @Option(names = "--keys", description = "Number of keys.")
   private int keys = 100_000;
 
-  @Option(
-      names = "--chart",
-      description = "Draw latency and CPU time against load in this SVG file.")
-  private @Nullable Path chart;
+  @Mixin private ChartFile chart;
 
   private final List<Point> points = new ArrayList<>();
   private final List<String> notes = new ArrayList<>();
   private List<Level> levels = List.of();
-
-  Curve(Contender checkout) {
-    super(checkout);
-  }
 
   @Override
   protected void readOptions() {
@@ -81,7 +71,6 @@ final class Curve extends LatencyCommand {
     require(rounds >= 1, "--rounds must be at least 1");
     require(seconds >= 0.01, "--seconds must be at least 0.01");
     require(keys >= 1, "--keys must be at least 1");
-    Reports.requireDirectoryOf("--chart", chart);
     levels = loads.stream().map(Level::parse).toList();
   }
 
@@ -108,9 +97,7 @@ final class Curve extends LatencyCommand {
       }
       notes.add(turns.describe());
     }
-    if (chart != null) {
-      Files.writeString(chart, LatencyChart.svg(points, Lineup.titles(lineup.all())));
-    }
+    chart.write(() -> LatencyChart.svg(points, Lineup.titles(lineup.all())));
   }
 
   private void notePersistence(List<Entrant> entrants) throws IOException {
@@ -123,7 +110,7 @@ final class Curve extends LatencyCommand {
     notes.add(
         format(
             "Every server has its default settings%s. With an AOF: %s. Without one: %s.",
-            describeDirectives(), listed(with), listed(without)));
+            lineupOptions.describeDirectives(), listed(with), listed(without)));
   }
 
   private static String listed(List<String> titles) {

@@ -6,6 +6,7 @@ import dev.millrace.bench.load.NativeLoad;
 import dev.millrace.bench.load.Run;
 import dev.millrace.bench.servers.PlainClient;
 import dev.millrace.bench.servers.ProcessFacts;
+import dev.millrace.bench.servers.Saves;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;

@@ -1,6 +1,7 @@
 package dev.millrace.bench.latency;
 
 import static dev.millrace.bench.comparison.Markdown.format;
+import static dev.millrace.bench.servers.Time.nanos;
 
 import dev.millrace.bench.comparison.Markdown;
 import dev.millrace.bench.load.Form;
@@ -12,28 +13,24 @@ import dev.millrace.bench.load.Traffic;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.Durability;
 import dev.millrace.bench.servers.MeasuredServer;
-import dev.millrace.bench.servers.PlainClient;
+import dev.millrace.bench.servers.Time;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** Measures client latency in the first seconds after a restart and after a replica's promotion. */
 @Command(
     name = "bench/latency first",
-    mixinStandardHelpOptions = true,
-    sortOptions = false,
-    showDefaultValues = true,
     description =
         "Compare the latency of the first seconds after a restart and after a promotion with that of later.")
 final class FirstSeconds extends LatencyCommand {
   private static final Traffic TRAFFIC =
       new Traffic(Form.MIX, CONNECTIONS, 1, 1000, Traffic.Security.PLAIN);
-  private static final long WAIT_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);
+  private static final int WAIT_SECONDS_MAX = 300;
 
   @Option(names = "--rate", description = "Requests per second.")
   private int perSecond = 20_000;
@@ -54,10 +51,6 @@ final class FirstSeconds extends LatencyCommand {
 
   private final List<String> rows = new ArrayList<>();
 
-  FirstSeconds(Contender checkout) {
-    super(checkout);
-  }
-
   @Override
   protected void readOptions() {
     super.readOptions();
@@ -73,7 +66,7 @@ final class FirstSeconds extends LatencyCommand {
       progress.println("filling " + contender.title());
       try (MeasuredServer filled = start(contender)) {
         generator.fill(filled.port(), keys, TRAFFIC.valueBytes());
-        call(filled, "BGREWRITEAOF");
+        filled.call("BGREWRITEAOF");
         await(filled, "aof_rewrite_in_progress:0\r\naof_rewrite_scheduled:0");
         long killedAt = System.nanoTime();
         try (MeasuredServer restarted = filled.killAndStart()) {
@@ -88,11 +81,11 @@ final class FirstSeconds extends LatencyCommand {
   private void measurePromotion(MeasuredServer master, LoadGenerator generator, Path keyFile)
       throws IOException, InterruptedException {
     try (MeasuredServer replica = start(master.contender())) {
-      call(replica, "REPLICAOF 127.0.0.1 " + master.port());
+      replica.call("REPLICAOF 127.0.0.1 " + master.port());
       await(replica, "master_link_status:up");
-      TimeUnit.NANOSECONDS.sleep(nanos(replicaSeconds));
+      Time.sleep(replicaSeconds);
       master.kill();
-      call(replica, "REPLICAOF NO ONE");
+      replica.call("REPLICAOF NO ONE");
       measure(replica, "a promotion", generator, keyFile);
     }
   }
@@ -119,31 +112,20 @@ final class FirstSeconds extends LatencyCommand {
   }
 
   private MeasuredServer start(Contender contender) throws IOException, InterruptedException {
-    return new MeasuredServer(contender, List.of(), directives(Durability.EVERYSEC.directives()));
-  }
-
-  private static String call(MeasuredServer server, String command) throws IOException {
-    try (PlainClient client = new PlainClient(server.port())) {
-      return client.call(command);
-    }
+    return new MeasuredServer(contender, List.of(), Durability.EVERYSEC.directives());
   }
 
   private static void await(MeasuredServer server, String info)
       throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + WAIT_NANOS_MAX;
-    while (!call(server, "INFO persistence replication").contains(info)) {
-      if (System.nanoTime() > deadline) {
-        throw new IOException(server.name() + " did not reach " + info);
-      }
-      TimeUnit.MILLISECONDS.sleep(100);
-    }
+    String command = "INFO persistence replication";
+    Time.await(info, 100, WAIT_SECONDS_MAX, () -> server.call(command).contains(info));
   }
 
   @Override
   protected String report() {
     return format(
             "## The first seconds\n\n- %,d requests per second for %s s, and again after %s s of that load; %,d keys; `appendonly yes`%s.\n",
-            perSecond, seconds, laterSeconds, keys, describeDirectives())
+            perSecond, seconds, laterSeconds, keys, lineupOptions.describeDirectives())
         + describeConditions()
         + Markdown.table(
             "Latency in µs",

@@ -1,11 +1,11 @@
 package dev.millrace.bench.latency;
 
-import static dev.millrace.bench.comparison.LineChart.LINE_HEIGHT;
+import static dev.millrace.bench.comparison.Canvas.LINE_HEIGHT;
 import static dev.millrace.bench.comparison.Markdown.format;
 
 import dev.millrace.bench.comparison.Axis;
+import dev.millrace.bench.comparison.Canvas;
 import dev.millrace.bench.comparison.Figure;
-import dev.millrace.bench.comparison.LineChart;
 import java.math.BigDecimal;
 import java.util.Comparator;
 import java.util.DoubleSummaryStatistics;
@@ -16,7 +16,7 @@ import java.util.List;
  * loads are evenly spaced, because the light ones would otherwise overlap.
  */
 final class LatencyChart {
-  private static final int PANEL_WIDTH = LineChart.WIDTH / 2;
+  private static final int PANEL_WIDTH = Canvas.WIDTH / 2;
   private static final int PANEL_HEIGHT = 270;
   private static final int PLOT_LEFT = 62;
   private static final int PLOT_TOP = 36;
@@ -25,12 +25,12 @@ final class LatencyChart {
 
   private final List<Point> points;
   private final List<String> contenders;
-  private final LineChart chart;
+  private final Canvas chart;
 
   private LatencyChart(List<Point> points, List<String> contenders) {
     this.points = points.stream().sorted(Comparator.comparingDouble(Point::perSecond)).toList();
     this.contenders = contenders;
-    this.chart = new LineChart(contenders);
+    this.chart = new Canvas(contenders);
   }
 
   static String svg(List<Point> points, List<String> contenders) {

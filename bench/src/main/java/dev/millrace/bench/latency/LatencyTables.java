@@ -10,10 +10,7 @@ import dev.millrace.bench.comparison.Lineup;
 import dev.millrace.bench.comparison.Quartiles;
 import dev.millrace.bench.comparison.Sample;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
@@ -22,7 +19,6 @@ import java.util.function.Function;
  */
 record LatencyTables(Lineup lineup, List<Point> points) {
   private static final String RATIOS_HEAD = "load | server | p50 | p99 | p99.9 | CPU";
-  private static final double LISTED_THREAD_SHARE_MIN = 0.02;
 
   String markdown() {
     List<String> all = Lineup.titles(lineup.all());
@@ -110,26 +106,6 @@ record LatencyTables(Lineup lineup, List<Point> points) {
                 rounds.median(title, sample -> sample.run().sendDelay().p50()),
                 rounds.median(title, sample -> sample.run().sendDelay().p99()),
                 100 * rounds.median(title, Sample::generatorBusy));
-    return generator + " | " + busiestThreads(rounds.samples(title));
-  }
-
-  /**
-   * Lists the busiest threads by mean CPU usage. A median would hide a thread that is active in
-   * only a few samples.
-   */
-  private static String busiestThreads(List<Sample> samples) {
-    Map<String, Double> percent = new TreeMap<>();
-    for (Sample sample : samples) {
-      double scale = 100.0 / sample.run().nanos() / samples.size();
-      sample
-          .threadNanos()
-          .forEach((name, nanos) -> percent.merge(name, nanos * scale, Double::sum));
-    }
-    double total = percent.values().stream().mapToDouble(Double::doubleValue).sum();
-    return percent.entrySet().stream()
-        .filter(thread -> thread.getValue() > LISTED_THREAD_SHARE_MIN * total)
-        .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
-        .map(thread -> format("%s %.2f", thread.getKey(), thread.getValue()))
-        .collect(joining(", "));
+    return generator + " | " + rounds.busiestThreads(title, sample -> sample.run().nanos() / 100.0);
   }
 }

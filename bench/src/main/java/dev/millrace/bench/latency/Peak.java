@@ -1,6 +1,7 @@
 package dev.millrace.bench.latency;
 
 import static dev.millrace.bench.comparison.Markdown.format;
+import static dev.millrace.bench.servers.Time.nanos;
 
 import dev.millrace.bench.comparison.Comparison;
 import dev.millrace.bench.comparison.Lineup;
@@ -12,6 +13,7 @@ import dev.millrace.bench.load.LoadGenerator;
 import dev.millrace.bench.load.Traffic;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.PlainClient;
+import dev.millrace.bench.servers.Saves;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,9 +31,6 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "bench/latency peak",
-    mixinStandardHelpOptions = true,
-    sortOptions = false,
-    showDefaultValues = true,
     description =
         "Compare latency, CPU time and disk writes in a write peak, with AOF rewrites,"
             + " save points and a replica.")
@@ -96,10 +95,6 @@ final class Peak extends LatencyCommand {
 
   private final List<Result> results = new ArrayList<>();
 
-  Peak(Contender checkout) {
-    super(checkout);
-  }
-
   @Override
   protected void readOptions() {
     super.readOptions();
@@ -151,8 +146,7 @@ final class Peak extends LatencyCommand {
 
   /** Millrace would postpone the rewrites that this measures. Other servers lack the directive. */
   private List<String> settings(Contender contender) {
-    // Another build is given with --also, as "PATH/millrace server".
-    return lineup.ours().contains(contender) || contender.program().contains("server")
+    return lineup.runsMillrace(contender)
         ? List.of("--appendonly", "yes", "--auto-aof-rewrite-postpone", "no")
         : List.of("--appendonly", "yes");
   }
@@ -180,7 +174,7 @@ final class Peak extends LatencyCommand {
             seconds,
             keys,
             TRAFFIC.valueBytes(),
-            describeDirectives(),
+            lineupOptions.describeDirectives(),
             lineupOptions.redisServer());
     return head + describeConditions() + (results.isEmpty() ? "" : tables());
   }

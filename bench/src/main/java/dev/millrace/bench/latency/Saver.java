@@ -1,5 +1,6 @@
 package dev.millrace.bench.latency;
 
+import dev.millrace.bench.servers.Saves;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 

@@ -2,6 +2,7 @@ package dev.millrace.bench.latency;
 
 import dev.millrace.bench.comparison.Sample;
 import dev.millrace.bench.comparison.Turn;
+import dev.millrace.bench.servers.Saves;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;

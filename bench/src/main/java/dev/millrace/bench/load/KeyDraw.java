@@ -1,11 +1,17 @@
 package dev.millrace.bench.load;
 
+import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
 /** Draws key numbers in the range [0, number of keys). Owned by: one generator thread. */
 public interface KeyDraw {
   /** The next key number. */
   long next();
+
+  /** A uniform distribution that is the same in every run. */
+  static KeyDraw uniform(long keys) {
+    return uniform(keys, new SplittableRandom(2026));
+  }
 
   /** A uniform distribution. */
   static KeyDraw uniform(long keys, RandomGenerator random) {

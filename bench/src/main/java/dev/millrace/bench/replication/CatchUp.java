@@ -1,40 +1,47 @@
 package dev.millrace.bench.replication;
 
-import dev.millrace.bench.comparison.Markdown;
+import static dev.millrace.bench.comparison.Markdown.format;
+
+import dev.millrace.bench.comparison.Figures;
 import dev.millrace.bench.comparison.Resources;
 import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.load.Load;
 import dev.millrace.bench.load.PreparedRequests;
+import dev.millrace.bench.load.Run;
 import dev.millrace.bench.replication.CatchUpResults.Link;
-import dev.millrace.bench.replication.CatchUpResults.Run;
 import dev.millrace.bench.replication.CatchUpResults.Setup;
 import dev.millrace.bench.replication.PeakLoad.Application;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
-import dev.millrace.bench.servers.ProcessFacts;
 import dev.millrace.bench.servers.Replica;
+import dev.millrace.bench.servers.ThreadTimes;
+import dev.millrace.bench.servers.Time;
 import dev.millrace.bench.servers.TlsServers;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Locale;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Measures how fast a returning replica catches up with an idle master. Both have an AOF, and a
- * peer's backlog holds the whole outage.
+ * Measures the return of a replica from an {@link Outage}. What it misses is given in megabytes of
+ * an application's load, in writes of one kind, or in seconds of a load that goes on during the
+ * return.
  *
  * <p>Owned by: the main thread.
  */
 @Command(
     name = "catch-up",
-    mixinStandardHelpOptions = true,
-    sortOptions = false,
-    showDefaultValues = true,
-    description = "Compare how fast a returning replica catches up, with and without TLS.")
+    description =
+        "Compare the return of a replica that has missed --megabytes, --writes or --seconds.")
 @SuppressWarnings("NullAway.Init") // readOptions() creates the results
 final class CatchUp extends ReplicaComparison {
   private static final int OPERATIONS_BETWEEN_CHECKS = 2000;
@@ -43,23 +50,43 @@ final class CatchUp extends ReplicaComparison {
   private static final int RETAINED_MEGABYTES = 800;
 
   /** More frequent INFOs would take a measurable part of the replica's time. */
-  private static final Duration POLL = Duration.ofMillis(50);
+  private static final int POLL_MILLIS = 50;
 
-  private static final Duration PATIENCE = Duration.ofMinutes(20);
+  /** A round of {@code --writes} may take less than a second. */
+  private static final int SHORT_POLL_MILLIS = 10;
+
+  /** More than any kind of write adds to the replication stream, without its value. */
+  private static final long STREAM_BYTES_PER_WRITE = 192;
+
+  private static final int BATCH = 1000;
+
+  /** The unit of what the replica misses, and the options that apply only to it. */
+  private enum Missed {
+    MEGABYTES(
+        "--megabytes --warmup-megabytes --rest-seconds --calm-seconds --calm-rate --tls --stock-replica --rare-rewrites"),
+    WRITES("--writes --keys --stock-master"),
+    SECONDS(
+        "--seconds --gigabytes --rate --undisturbed-seconds --fast-forward --level-seconds --replica-idle --replica-cpus");
+
+    private final String options;
+
+    Missed(String options) {
+      this.options = options;
+    }
+  }
 
   private enum ReplicaKind {
     SAME_PROGRAM,
     STOCK
   }
 
-  @Option(names = "--only", split = ",", description = "The loads.")
-  private List<PeakLoad> loads =
-      List.of(
-          PeakLoad.EXPIRING,
-          PeakLoad.DOCUMENTS,
-          PeakLoad.SESSIONS,
-          PeakLoad.STREAM,
-          PeakLoad.RANKING);
+  @Option(
+      names = "--only",
+      split = ",",
+      description =
+          "The loads: expiring, documents, sessions, stream, ranking (the default) and limiter; with"
+              + " --writes set, expiry, incr, hash, zset, multi, list, sadd and stream (default: all).")
+  private List<String> only = List.of();
 
   @Option(names = "--tls", split = ",", description = "Those of them that also run over TLS.")
   private List<PeakLoad> tlsLoads = List.of();
@@ -90,15 +117,69 @@ final class CatchUp extends ReplicaComparison {
   @Option(names = "--rounds", description = "Runs of each load on each server, in turn.")
   private int rounds = 3;
 
-  private CatchUpResults results;
+  @Option(names = "--writes", description = "Instead, it misses so many writes in each round.")
+  private int writes;
 
-  CatchUp(Contender millrace) {
-    super(millrace);
-  }
+  @Option(names = "--keys", description = "With --writes: the number of strings in the dataset.")
+  private int keys = 100_000;
+
+  @Option(names = "--stock-master", description = "With --writes: all follow --redis-server.")
+  private boolean stockMaster;
+
+  @Mixin private OutageUnderLoad underLoad = new OutageUnderLoad();
+
+  private Missed missed;
+  private List<PeakLoad> loads =
+      List.of(
+          PeakLoad.EXPIRING,
+          PeakLoad.DOCUMENTS,
+          PeakLoad.SESSIONS,
+          PeakLoad.STREAM,
+          PeakLoad.RANKING);
+  private List<WriteKind> kinds = List.of(WriteKind.values());
+  private CatchUpResults results;
 
   @Override
   protected void readOptions() {
-    requirePositive("--megabytes", "--warmup-megabytes", "--rounds", "--calm-rate");
+    missed =
+        underLoad.seconds != 0 ? Missed.SECONDS : writes != 0 ? Missed.WRITES : Missed.MEGABYTES;
+    String unit = "--" + missed.name().toLowerCase(Locale.ROOT);
+    for (Missed other : EnumSet.complementOf(EnumSet.of(missed))) {
+      for (String option : Contender.words(other.options)) {
+        require(!isGiven(option), option + " does not apply with " + unit);
+      }
+    }
+    requirePositive(
+        unit, "--rounds", "--warmup-megabytes", "--calm-rate", "--keys", "--connections");
+    requirePositive(LoadedDataset.OPTIONS);
+    switch (missed) {
+      case MEGABYTES -> readLoads();
+      case WRITES -> kinds = chosen(WriteKind.class, kinds);
+      case SECONDS -> {
+        require(only.isEmpty(), "--only does not apply with --seconds");
+        require(
+            underLoad.dataset.undisturbedSeconds <= underLoad.seconds,
+            "--undisturbed-seconds must not exceed --seconds");
+      }
+    }
+    results = new CatchUpResults(lineup);
+  }
+
+  private <T extends Enum<T>> List<T> chosen(Class<T> type, List<T> defaults) {
+    List<T> all = new ArrayList<>();
+    for (String name : only) {
+      Stream<T> known =
+          EnumSet.allOf(type).stream().filter(each -> each.name().equalsIgnoreCase(name));
+      all.add(
+          known
+              .findAny()
+              .orElseThrow(() -> new IllegalArgumentException("--only: no load " + name)));
+    }
+    return all.isEmpty() ? defaults : all;
+  }
+
+  private void readLoads() {
+    loads = chosen(PeakLoad.class, loads);
     require(loads.containsAll(tlsLoads), "--tls names a load that is not in --only");
     require(
         loads.containsAll(stockReplicaLoads) && loads.containsAll(rareRewriteLoads),
@@ -112,12 +193,30 @@ final class CatchUp extends ReplicaComparison {
           load.isApplication() && load.directives.isEmpty(),
           "--only: " + load + " is only for sustained");
     }
-    results = new CatchUpResults(lineup);
   }
 
   @Override
   protected void measure() throws IOException, InterruptedException {
-    progress.println(CatchUpResults.HEAD);
+    switch (missed) {
+      case MEGABYTES -> measureApplications();
+      case WRITES -> inTurn(lineup.all(), this::measureWrites);
+      case SECONDS -> {
+        for (int round = 0; round < rounds; round++) {
+          inTurn(underLoad.masters(lineup), this::measureUnderLoad);
+        }
+      }
+    }
+  }
+
+  private void record(Setup setup, Figures run) {
+    if (results.isEmpty()) {
+      progress.println(CatchUpResults.head(run));
+    }
+    results.add(setup, run);
+    progress.println(CatchUpResults.row(setup, run));
+  }
+
+  private void measureApplications() throws IOException, InterruptedException {
     for (PeakLoad load : loads) {
       try (PreparedRequests requests = ((Application) load.writes).prepare()) {
         for (int round = 0; round < rounds; round++) {
@@ -150,16 +249,14 @@ final class CatchUp extends ReplicaComparison {
   private void measure(PeakLoad load, Contender master, ReplicaKind kind, PreparedRequests requests)
       throws IOException, InterruptedException {
     Link link = TlsServers.replicatesByTls(master) ? Link.TLS : Link.PLAIN;
-    Setup setup = new Setup(load, link, master.title());
-    Run run = run(load, master, kind, requests);
-    results.add(setup, run);
-    progress.println(CatchUpResults.row(setup, run));
+    record(new Setup(load.toString(), link, master.title()), run(load, master, kind, requests));
   }
 
-  private Run run(PeakLoad load, Contender contender, ReplicaKind kind, PreparedRequests requests)
+  private Figures run(
+      PeakLoad load, Contender contender, ReplicaKind kind, PreparedRequests requests)
       throws IOException, InterruptedException {
     try (Resources resources = new Resources()) {
-      RunningServer master = start(contender, settings(contender), resources);
+      RunningServer master = startOnVolume(contender, settings(contender), resources);
       PlainClient client = master.client();
       load.setUp(client);
       MeasuredServer empty =
@@ -169,33 +266,25 @@ final class CatchUp extends ReplicaComparison {
         calm.run(writer, lineup.runsPeer(contender) ? calm.peerSeconds() : calm.seconds());
         write(writer, client, warmUpMegabytes);
         master.awaitCaughtUp(replica);
-        ProcessFacts replicaProcess = replica.facts();
-        long fullSyncs = client.info("stats", "sync_full");
-        long uptime = replica.uptimeSeconds();
-        replica.pauseAndDisconnect(client);
-        long leftAt = Replica.masterOffset(client);
+        Outage outage = new Outage(master, replica, Outage.Link.CLOSED);
         write(writer, client, megabytes);
-        Thread.sleep(Duration.ofSeconds(restSeconds));
-        Run run = timeReturn(master, replica, replicaProcess, leftAt, uptime);
-        if (client.info("stats", "sync_full") != fullSyncs) {
-          throw new IOException(master.title() + " needed a full sync");
-        }
-        return run;
+        Time.sleep(restSeconds);
+        return outage.endByPartialResync(POLL_MILLIS);
       }
     }
   }
 
   private MeasuredServer startStock(Resources resources) throws IOException, InterruptedException {
     Contender peer = lineup.peers().getFirst();
-    return start(peer.with(peer.title() + " as its replica", List.of()), settings(peer), resources)
+    return startOnVolume(
+            peer.with(peer.title() + " as its replica", List.of()), settings(peer), resources)
         .process();
   }
 
   private List<String> settings(Contender contender) {
     List<String> all = new ArrayList<>(List.of("--appendonly", "yes", "--repl-timeout", "3600"));
     if (lineup.runsPeer(contender)) {
-      all.addAll(List.of("--repl-backlog-size", 2L * megabytes + "mb"));
-      all.addAll(List.of("--client-output-buffer-limit", "replica", "0", "0", "0"));
+      all.addAll(wholeOutageInMemory(2L * megabytes + "mb"));
     } else if (megabytes > RETAINED_MEGABYTES) {
       all.addAll(List.of("--aof-retention-size", 2L * megabytes + "mb"));
     }
@@ -210,39 +299,107 @@ final class CatchUp extends ReplicaComparison {
     }
   }
 
-  private static Run timeReturn(
-      RunningServer master, Replica replica, ProcessFacts replicaProcess, long leftAt, long uptime)
+  /** All rounds use the same servers. The first one of each kind is a warm-up. */
+  private void measureWrites(Contender contender, Resources resources)
       throws IOException, InterruptedException {
-    ProcessFacts masterProcess = master.facts();
-    long end = Replica.masterOffset(master.client());
-    long masterCpu = masterProcess.cpuMicrosWithChildren();
-    long replicaCpu = replicaProcess.cpuMicrosWithChildren();
-    long start = System.nanoTime();
-    replica.resume();
-    while (replica.offset() < end) {
-      if (System.nanoTime() - start > PATIENCE.toNanos()) {
-        throw new IOException("a replica did not catch up with " + master.title());
-      }
-      Thread.sleep(POLL);
+    Contender stock =
+        lineupOptions.configured(Contender.redis("the master", lineupOptions.redisServer()));
+    int valueBytes = underLoad.dataset.valueBytes;
+    List<String> settings = new ArrayList<>(BENCHMARK_SETTINGS);
+    if (stockMaster || lineup.runsPeer(contender)) {
+      settings.addAll(
+          wholeOutageInMemory(Long.toString(writes * (STREAM_BYTES_PER_WRITE + valueBytes))));
     }
-    double seconds = (System.nanoTime() - start) / 1e9;
-    return new Run(
-        seconds,
-        (end - leftAt) / seconds / (1 << 20),
-        (masterProcess.cpuMicrosWithChildren() - masterCpu) / 1e6,
-        (replicaProcess.cpuMicrosWithChildren() - replicaCpu) / 1e6,
-        replicaProcess.residentPeakBytes() / (double) (1 << 20),
-        (double) uptime);
+    RunningServer master = startOnVolume(stockMaster ? stock : contender, settings, resources);
+    fill(master, keys, valueBytes);
+    MeasuredServer server =
+        stockMaster
+            ? startOnVolume(contender, BENCHMARK_SETTINGS, resources).process()
+            : master.startEmpty();
+    try (Replica replica = master.attach(server)) {
+      String value = ValueDraw.incompressible(valueBytes);
+      for (WriteKind kind : kinds) {
+        SplittableRandom random = new SplittableRandom(1);
+        int items = Math.ceilDiv(writes, kind.writes);
+        try (PreparedRequests requests =
+                new PreparedRequests(
+                    items, Math.min(items, BATCH), _ -> kind.item(random, keys, value));
+            Load writer = requests.connect(master.plainPort())) {
+          var _ = missWrites(master, replica, writer, kind);
+          for (int round = 0; round < rounds; round++) {
+            record(
+                new Setup(kind.title, Link.PLAIN, contender.title()),
+                missWrites(master, replica, writer, kind));
+          }
+        }
+        master.requireSameKeyCount(server);
+      }
+    }
+  }
+
+  /** The two sides process the same writes one after the other, so two cores suffice. */
+  private Figures missWrites(RunningServer master, Replica replica, Load writer, WriteKind kind)
+      throws IOException, InterruptedException {
+    long pid = replica.facts().pid();
+    // A reconnect can take a second, which would hide how fast the replicas apply writes.
+    Outage outage =
+        new Outage(master, replica, stockMaster ? Outage.Link.OPEN : Outage.Link.CLOSED);
+    ThreadTimes before = master.threadTimes();
+    Run written = writer.run(Long.MAX_VALUE, Math.ceilDiv(writes, kind.writes));
+    Map<String, Long> masterNanos = master.threadTimes().since(before);
+    Time.settle();
+    before = new ThreadTimes(pid);
+    Figures run = outage.endByPartialResync(SHORT_POLL_MILLIS);
+    Map<String, Long> replicaNanos = new ThreadTimes(pid).since(before);
+    double count = (double) written.requests() * kind.writes;
+    run.put("writes taken per second", count * 1e9 / written.nanos(), 0);
+    run.put("writes applied per second", count / run.get(Outage.SECONDS), 0);
+    double masterBusiest = putThreads(run, "master", masterNanos, count);
+    return run.put(
+        CatchUpResults.THREAD_RATIO,
+        putThreads(run, "replica", replicaNanos, count) / masterBusiest,
+        2);
+  }
+
+  /** Returns the busiest thread's time, which limits the rate on a machine with enough cores. */
+  private static double putThreads(
+      Figures run, String side, Map<String, Long> nanos, double writes) {
+    LongSummaryStatistics threads = nanos.values().stream().mapToLong(n -> n).summaryStatistics();
+    run.put("the " + side + "'s busiest thread, ns per write", threads.getMax() / writes, 0);
+    run.put("the " + side + "'s threads, ns per write", threads.getSum() / writes, 0);
+    return (double) threads.getMax();
+  }
+
+  private void measureUnderLoad(Contender contender, Resources resources)
+      throws IOException, InterruptedException {
+    RunningServer master = new RunningServer(contender, volumePrefix(), List.of(), resources);
+    fill(master, underLoad.dataset.keys(), underLoad.dataset.valueBytes);
+    // An older Redis could not load the RDB file of a newer one.
+    String replica =
+        lineup.runsMillrace(contender)
+            ? lineupOptions.redisServer()
+            : contender.program().getFirst();
+    record(new Setup("SET", Link.PLAIN, contender.title()), underLoad.run(this, master, replica));
   }
 
   @Override
   protected String report() {
-    return Markdown.format(
-            "A new replica applies %s%,d MB at full speed, misses %,d MB, and returns. %s.\n",
-            calm.seconds() > 0 ? calm.describe() + ", then " : "",
-            warmUpMegabytes,
-            megabytes,
-            rounds == 1 ? "One run" : "Medians of " + rounds + " runs")
+    String method =
+        switch (missed) {
+          case MEGABYTES ->
+              format(
+                  "A new replica applies %s%,d MB at full speed, misses %,d MB, and returns",
+                  calm.seconds() > 0 ? calm.describe() + ", then " : "",
+                  warmUpMegabytes,
+                  megabytes);
+          case WRITES ->
+              format(
+                  "A replica%s misses %,d writes on %,d keys, and returns",
+                  stockMaster ? " of a stock master" : "", writes, keys);
+          case SECONDS -> underLoad.describe() + lineupOptions.describeDirectives();
+        };
+    return method
+        + (rounds == 1 ? ". One run.\n" : ". Medians of " + rounds + " runs.\n")
         + results.markdown();
   }
 }

@@ -1,9 +1,9 @@
 package dev.millrace.bench.replication;
 
-import dev.millrace.bench.comparison.Digits;
+import dev.millrace.bench.comparison.Figures;
 import dev.millrace.bench.comparison.Lineup;
 import dev.millrace.bench.comparison.Markdown;
-import dev.millrace.bench.comparison.Quartiles;
+import dev.millrace.bench.comparison.RatioSummary;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,56 +19,52 @@ import java.util.stream.Stream;
  * <p>Owned by: the benchmark's main thread.
  */
 final class CatchUpResults {
-  static final String HEAD =
-      "load | link | server | caught up after, s | MB/s | the master's CPU time, s"
-          + " | the replica's CPU time, s | the replica's peak resident MB"
-          + " | the replica's uptime before the outage, s";
+  static final String THREAD_RATIO = "the replica's busiest thread to the master's";
 
   enum Link {
     PLAIN,
     TLS
   }
 
-  record Setup(PeakLoad load, Link link, String server) {}
-
-  /** Times are in seconds, the rate is in MB/s, and memory is in MB. */
-  record Run(
-      double seconds,
-      double rate,
-      double masterCpu,
-      double replicaCpu,
-      double resident,
-      double uptime) {}
+  record Setup(String load, Link link, String server) {}
 
   private final Lineup lineup;
-  private final Map<Setup, List<Run>> runs = new LinkedHashMap<>();
+  private final Map<Setup, List<Figures>> runs = new LinkedHashMap<>();
 
   CatchUpResults(Lineup lineup) {
     this.lineup = lineup;
   }
 
-  void add(Setup setup, Run run) {
+  void add(Setup setup, Figures run) {
     runs.computeIfAbsent(setup, _ -> new ArrayList<>()).add(run);
   }
 
-  static String row(Setup setup, Run run) {
-    return String.join(
-        " | ",
-        setup.load.toString(),
-        setup.link.name().toLowerCase(Locale.ROOT),
-        setup.server,
-        Digits.text(run.seconds, 2),
-        Digits.text(run.rate, 1),
-        Digits.text(run.masterCpu, 2),
-        Digits.text(run.replicaCpu, 2),
-        Digits.text(run.resident, 0),
-        Digits.text(run.uptime, 0));
+  boolean isEmpty() {
+    return runs.isEmpty();
+  }
+
+  static String head(Figures run) {
+    return "load | link | server" + Markdown.cells(run.titles(), title -> title);
+  }
+
+  static String row(Setup setup, Figures run) {
+    String link = setup.link.name().toLowerCase(Locale.ROOT);
+    return String.join(" | ", setup.load, link, setup.server)
+        + Markdown.cells(run.titles(), run::text);
   }
 
   String markdown() {
-    List<String> rows = runs.keySet().stream().map(setup -> row(setup, medians(setup))).toList();
-    StringBuilder all = new StringBuilder(Markdown.table("All figures", HEAD, rows));
+    if (isEmpty()) {
+      return "";
+    }
+    List<String> rows = new ArrayList<>();
+    runs.forEach((setup, all) -> rows.add(row(setup, Figures.medians(all))));
+    Figures first = runs.values().iterator().next().getFirst();
+    StringBuilder all = new StringBuilder(Markdown.table("All figures", head(first), rows));
     lineup.ratedTitles().forEach(server -> all.append(rates(server)).append(costOfTls(server)));
+    if (first.titles().contains(THREAD_RATIO)) {
+      lineup.all().forEach(server -> all.append(threadRatios(server.title())));
+    }
     return all + rates(withStockReplica()) + rareRewrites();
   }
 
@@ -82,22 +78,34 @@ final class CatchUpResults {
     String rare = lineup.peerTitles().getFirst() + ReplicaComparison.RARE_REWRITES;
     List<String> rows = new ArrayList<>();
     for (Setup setup : compared(rare, Link.PLAIN).toList()) {
-      double rate = median(new Setup(setup.load, Link.PLAIN, first), Run::rate);
-      rows.add(setup.load + cell(rate / median(setup, Run::rate)));
+      double rate = median(new Setup(setup.load, Link.PLAIN, first), Outage.RATE);
+      rows.add(setup.load + cell(rate / median(setup, Outage.RATE)));
     }
     return Markdown.table(
         "Compared with rare rewrites: MB/s", "load | " + first + " / " + rare, rows);
   }
 
   private String rates(String server) {
+    return ratios(
+        server, "rate to the best peer's", compared(server, Link.PLAIN).toList(), this::rateRatio);
+  }
+
+  private String threadRatios(String server) {
+    List<Setup> own = runs.keySet().stream().filter(each -> each.server.equals(server)).toList();
+    return ratios(
+        server + " and its replica", THREAD_RATIO, own, each -> median(each, THREAD_RATIO));
+  }
+
+  private static String ratios(
+      String title, String column, List<Setup> setups, ToDoubleFunction<Setup> ratio) {
     List<String> rows = new ArrayList<>();
-    compared(server, Link.PLAIN).forEach(setup -> rows.add(setup.load + cell(rateRatio(setup))));
+    setups.forEach(setup -> rows.add(setup.load + cell(ratio.applyAsDouble(setup))));
     if (rows.size() > 1) {
-      RatioSummary summary =
-          RatioSummary.of(compared(server, Link.PLAIN).mapToDouble(this::rateRatio));
-      rows.add("geometric mean" + cell(summary.geometricMean()));
+      rows.add(
+          "geometric mean"
+              + cell(RatioSummary.of(setups.stream().mapToDouble(ratio)).geometricMean()));
     }
-    return Markdown.table(server, "load | rate to the best peer's", rows);
+    return Markdown.table(title, "load | " + column, rows);
   }
 
   private String costOfTls(String server) {
@@ -111,8 +119,10 @@ final class CatchUpResults {
     Setup plain = new Setup(setup.load, Link.PLAIN, setup.server);
     return setup.load
         + cell(rateRatio(setup))
-        + cell(median(setup, Run::seconds) / median(plain, Run::seconds))
-        + cell(median(setup, Run::masterCpu) / ofPeers(setup, Run::masterCpu).min().orElseThrow());
+        + cell(median(setup, Outage.SECONDS) / median(plain, Outage.SECONDS))
+        + cell(
+            median(setup, Outage.MASTER_CPU)
+                / ofPeers(setup, Outage.MASTER_CPU).min().orElseThrow());
   }
 
   /** The server's setups that every peer has run too. */
@@ -123,10 +133,10 @@ final class CatchUpResults {
   }
 
   private double rateRatio(Setup setup) {
-    return median(setup, Run::rate) / ofPeers(setup, Run::rate).max().orElseThrow();
+    return median(setup, Outage.RATE) / ofPeers(setup, Outage.RATE).max().orElseThrow();
   }
 
-  private DoubleStream ofPeers(Setup setup, ToDoubleFunction<Run> figure) {
+  private DoubleStream ofPeers(Setup setup, String figure) {
     return peers(setup).mapToDouble(peer -> median(peer, figure));
   }
 
@@ -134,18 +144,8 @@ final class CatchUpResults {
     return lineup.peerTitles().stream().map(peer -> new Setup(setup.load, setup.link, peer));
   }
 
-  private Run medians(Setup setup) {
-    return new Run(
-        median(setup, Run::seconds),
-        median(setup, Run::rate),
-        median(setup, Run::masterCpu),
-        median(setup, Run::replicaCpu),
-        median(setup, Run::resident),
-        median(setup, Run::uptime));
-  }
-
-  private double median(Setup setup, ToDoubleFunction<Run> figure) {
-    return Quartiles.of(runs.getOrDefault(setup, List.of()).stream().mapToDouble(figure)).median();
+  private double median(Setup setup, String figure) {
+    return Figures.of(runs.getOrDefault(setup, List.of()), figure).median();
   }
 
   private static String cell(double ratio) {

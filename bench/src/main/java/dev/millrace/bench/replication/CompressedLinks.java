@@ -1,27 +1,28 @@
 package dev.millrace.bench.replication;
 
-import dev.millrace.bench.comparison.Table;
+import static dev.millrace.bench.comparison.Markdown.format;
+
+import dev.millrace.bench.comparison.Resources;
+import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
 import dev.millrace.bench.servers.Replica;
+import dev.millrace.bench.servers.Time;
 import dev.millrace.process.SlowLink;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -32,11 +33,8 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "links",
-    mixinStandardHelpOptions = true,
-    sortOptions = false,
-    showDefaultValues = true,
     description = "Measure compressed replication over a slow link, with the writes of a web shop.")
-final class CompressedLinks implements Callable<Integer> {
+final class CompressedLinks extends ReplicationCommand {
   private static final long SEED = 1;
   private static final int BATCH = 64;
   private static final int RANDOM_VALUE_BYTES = 1000;
@@ -51,32 +49,23 @@ final class CompressedLinks implements Callable<Integer> {
     CPU
   }
 
-  @Option(names = "--megabits", description = "Rate of the link, in Mbit/s.", defaultValue = "50")
-  private double megabits;
+  @Option(names = "--megabits", description = "Rate of the link, in Mbit/s.")
+  private double megabits = 50;
 
-  @Option(
-      names = "--load",
-      description = "Write rate of the peak, as a multiple of the link's.",
-      defaultValue = "3")
-  private double load;
+  @Option(names = "--load", description = "The peak's rate, as a multiple of the link's.")
+  private double load = 3;
 
-  @Option(names = "--seconds", description = "Duration of the peak.", defaultValue = "120")
-  private double seconds;
+  @Option(names = "--seconds", description = "Duration of the peak.")
+  private double seconds = 120;
 
-  @Option(
-      names = "--gigabytes",
-      description = "Length of the stream for catching up and for CPU time.",
-      defaultValue = "1")
-  private double gigabytes;
+  @Option(names = "--gigabytes", description = "Length of the stream in catchup and cpu.")
+  private double gigabytes = 1;
 
-  @Option(names = "--sessions", description = "Number of session keys.", defaultValue = "100000")
-  private int sessions;
+  @Option(names = "--sessions", description = "Number of session keys.")
+  private int sessions = 100_000;
 
-  @Option(
-      names = "--rounds",
-      description = "Transfers whose CPU time is averaged.",
-      defaultValue = "5")
-  private int rounds;
+  @Option(names = "--rounds", description = "Transfers whose CPU time is averaged.")
+  private int rounds = 5;
 
   @Option(
       names = "--only",
@@ -84,72 +73,56 @@ final class CompressedLinks implements Callable<Integer> {
       description = "The parts to run: ${COMPLETION-CANDIDATES}.")
   private Set<Part> parts = EnumSet.allOf(Part.class);
 
-  @Mixin private final Peers peers = new Peers();
-  @Mixin private final Contest contest;
-
-  private final Table table = new Table();
+  private String sendingCost = "";
   private final SplittableRandom random = new SplittableRandom(SEED);
 
-  CompressedLinks(Contender millrace) {
-    contest = new Contest(millrace);
+  CompressedLinks() {
+    super("millrace", "redis7");
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    contest.requirePositive("--megabits", megabits);
-    contest.requirePositive("--load", load);
-    contest.requirePositive("--seconds", seconds);
-    contest.requirePositive("--gigabytes", gigabytes);
-    contest.requirePositive("--sessions", sessions);
-    contest.requirePositive("--rounds", rounds);
-    Contender zstd =
-        contest.millrace().with("Millrace, zstd", Contest.directive("repl-compression", "zstd"));
-    if (!parts.equals(Set.of(Part.CPU))) {
-      measure(zstd);
-      measure(contest.millrace().with("Millrace, plain", List.of()));
-      for (Contender peer : peers.all(contest)) {
-        measure(peer.with(peer.title(), largeBufferDirectives()));
-      }
-      contest.print(
-          table.markdown(
-              String.format(
-                  Locale.ROOT,
-                  "A link of %.0f Mbit/s; %,.0f MB missed; a peak of %.1f × the link's rate for %.0f s."
-                      + " Other servers get a backlog that holds all missed writes, and no output buffer limit.",
-                  megabits,
-                  gigabytes * 1e3,
-                  load,
-                  seconds)));
-    }
+  protected void readOptions() {
+    requirePositive("--megabits", "--load", "--seconds", "--gigabytes", "--sessions", "--rounds");
+  }
+
+  @Override
+  protected String report() {
+    String heading =
+        "A link of %.0f Mbit/s; %,.0f MB missed; a peak of %.1f × the link's rate for %.0f s."
+            + " Other servers get a backlog that holds all missed writes, and no output buffer limit.";
+    return table.markdown(format(heading, megabits, gigabytes * 1e3, load, seconds)) + sendingCost;
+  }
+
+  @Override
+  protected void measure() throws IOException, InterruptedException {
+    Contender zstd = millrace().with("Millrace, zstd", List.of("--repl-compression", "zstd"));
+    List<Contender> all =
+        new ArrayList<>(List.of(zstd, millrace().with("Millrace, plain", List.of())));
+    List<String> buffers = new ArrayList<>(wholeOutageInMemory("" + streamBytes() * 5 / 4));
+    buffers.addAll(List.of("--repl-diskless-sync-delay", "0"));
+    lineup.all().stream().skip(1).forEach(each -> all.add(each.with(buffers)));
+    inTurn(parts.equals(Set.of(Part.CPU)) ? List.of() : all, this::measure);
     if (parts.contains(Part.CPU)) {
-      contest.print(
-          "\n"
-              + new SendingCost(contest, rounds)
-                  .measure(zstd, new ShopWrites(sessions, SEED), streamBytes()));
+      String retention =
+          "--aof-compression no --aof-retention-size " + (3 * streamBytes() + (1L << 30));
+      try (Resources resources = new Resources()) {
+        RunningServer master =
+            start(zstd.with(Contender.words(retention)), BENCHMARK_SETTINGS, resources);
+        new ShopWrites(sessions, SEED).write(master.client(), streamBytes());
+        sendingCost = "\n" + new SendingCost(master, rounds).measure();
+      }
     }
-    return 0;
   }
 
-  private List<String> largeBufferDirectives() {
-    List<String> all =
-        new ArrayList<>(Contest.directive("client-output-buffer-limit", "replica 0 0 0"));
-    all.addAll(Contest.directive("repl-backlog-size", Long.toString(streamBytes() * 5 / 4)));
-    all.addAll(Contest.directive("repl-diskless-sync-delay", "0"));
-    return all;
-  }
-
-  private void measure(Contender contender) throws IOException, InterruptedException {
-    table.contender(contender.title());
+  private void measure(Contender contender, Resources resources)
+      throws IOException, InterruptedException {
     ShopWrites shop = new ShopWrites(sessions, SEED);
-    try (MeasuredServer master = contest.start(contender);
-        PlainClient client = new PlainClient(master.port());
-        SlowLink link = SlowLink.to(master.port(), (long) linkBytesPerSecond());
-        Replica replica =
-            new Replica(
-                contest.start(
-                    contender.with(
-                        "its replica",
-                        Contest.directive("replicaof", "127.0.0.1 " + link.port()))))) {
+    RunningServer master = start(contender, BENCHMARK_SETTINGS, resources);
+    PlainClient client = master.client();
+    MeasuredServer server = master.startEmpty();
+    try (SlowLink link = SlowLink.to(master.plainPort(), (long) linkBytesPerSecond());
+        Replica replica = new Replica(server)) {
+      server.call("REPLICAOF 127.0.0.1 " + link.port());
       awaitCaughtUp(replica, client);
       if (parts.contains(Part.RANDOM)) {
         writeRandomValues(client, replica);
@@ -158,7 +131,7 @@ final class CompressedLinks implements Callable<Integer> {
         catchUp(client, replica, shop);
       }
       if (parts.contains(Part.PEAK)) {
-        contest.log("%s: the peak", contender.title());
+        progress.println(format("%s: the peak", contender.title()));
         long cpuMicros = master.facts().cpuMicros();
         Load peak = write(client, replica, shop::next, load, seconds);
         table.decimal(
@@ -168,8 +141,6 @@ final class CompressedLinks implements Callable<Integer> {
         table.decimal("peak: master's CPU time, s", (master.facts().cpuMicros() - cpuMicros) / 1e6);
       }
       table.count("full syncs after the first", client.info("stats", "sync_full") - 1);
-      // Kill the master, because a clean shutdown would wait for the replica.
-      master.kill();
     }
   }
 
@@ -194,7 +165,7 @@ final class CompressedLinks implements Callable<Integer> {
       throws IOException, InterruptedException {
     long received = replica.receivedBytes();
     replica.pauseAndDisconnect(client);
-    contest.log("writing %,d bytes while the replica is away", streamBytes());
+    progress.println(format("writing %,d bytes while the replica is away", streamBytes()));
     shop.write(client, streamBytes());
     replica.resume();
     table.seconds(
@@ -216,16 +187,16 @@ final class CompressedLinks implements Callable<Integer> {
       double multiple,
       double duration)
       throws IOException, InterruptedException {
-    long first = offset(client);
+    long first = Replica.masterOffset(client);
     long start = System.nanoTime();
     // Maps each sampled master offset to the time of the sample.
     TreeMap<Long, Long> unapplied = new TreeMap<>();
     long lagNanosMax = 0;
     long sampleDue = 0;
     long[] written = {0};
-    for (long now = 0; now < Contest.nanos(duration); now = System.nanoTime() - start) {
+    for (long now = 0; now < Time.nanos(duration); now = System.nanoTime() - start) {
       if (now >= sampleDue) {
-        written[0] = offset(client) - first;
+        written[0] = Replica.masterOffset(client) - first;
         unapplied.putIfAbsent(first + written[0], now);
         unapplied.headMap(replica.offset(), true).clear();
         Map.Entry<Long, Long> oldest = unapplied.firstEntry();
@@ -244,18 +215,14 @@ final class CompressedLinks implements Callable<Integer> {
             return command;
           });
     }
-    return new Load(offset(client) - first, lagNanosMax);
+    return new Load(Replica.masterOffset(client) - first, lagNanosMax);
   }
 
   private long awaitCaughtUp(Replica replica, PlainClient client)
       throws IOException, InterruptedException {
     return replica
-        .awaitCaughtUp(client, Contest.nanos(60 + 3 * streamBytes() / linkBytesPerSecond()))
+        .awaitCaughtUp(client, Time.nanos(60 + 3 * streamBytes() / linkBytesPerSecond()))
         .orElseThrow(() -> new IOException("the replica did not catch up"));
-  }
-
-  private static long offset(PlainClient client) throws IOException {
-    return client.info("replication", "master_repl_offset");
   }
 
   private long streamBytes() {

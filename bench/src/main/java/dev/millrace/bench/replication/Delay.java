@@ -3,12 +3,13 @@ package dev.millrace.bench.replication;
 import dev.millrace.bench.comparison.Markdown;
 import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.load.Form;
+import dev.millrace.bench.load.KeyDraw;
 import dev.millrace.bench.load.LoadGenerator;
 import dev.millrace.bench.load.NativeLoad;
 import dev.millrace.bench.load.Traffic;
-import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.Replica;
+import dev.millrace.bench.servers.Time;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -26,9 +27,6 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "delay",
-    mixinStandardHelpOptions = true,
-    sortOptions = false,
-    showDefaultValues = true,
     description = "Measure how soon a write is visible on a replica that keeps up.")
 final class Delay extends ReplicaComparison {
   private static final Traffic TRAFFIC = new Traffic(Form.SET, 50, 1, 64, Traffic.Security.PLAIN);
@@ -43,10 +41,6 @@ final class Delay extends ReplicaComparison {
 
   @Option(names = "--warmup-seconds", description = "Duration of the warm-up at 20,000 writes/s.")
   private double warmupSeconds = 22;
-
-  Delay(Contender millrace) {
-    super(millrace);
-  }
 
   @Override
   protected void readOptions() {
@@ -63,20 +57,23 @@ final class Delay extends ReplicaComparison {
   @Override
   protected void measure() throws IOException, InterruptedException {
     try (LoadGenerator generator = new LoadGenerator("cc", LoadGenerator.Io.EPOLL, false)) {
-      compare(List.of(), master -> measure(master, generator));
+      inTurn(
+          lineup.all(),
+          (each, resources) ->
+              measure(startOnVolume(each, BENCHMARK_SETTINGS, resources), generator));
     }
   }
 
   private void measure(RunningServer master, LoadGenerator generator)
       throws IOException, InterruptedException {
-    Path keys = generator.drawKeys(KEYS, Contest.randomKeys(KEYS));
+    Path keys = generator.drawKeys(KEYS, KeyDraw.uniform(KEYS));
     MeasuredServer server = master.startEmpty();
     try (Replica _ = master.attach(server);
         NativeLoad load = generator.connect(master.plainPort(), TRAFFIC, keys);
         DelayProbe probe = new DelayProbe(master.client(), server)) {
-      var _ = probe(probe, load, WARMUP_RATE, Contest.nanos(warmupSeconds));
+      var _ = probe(probe, load, WARMUP_RATE, Time.nanos(warmupSeconds));
       for (int rate : loads.stream().distinct().toList()) {
-        DelayProbe.Result result = probe(probe, load, rate, Contest.nanos(seconds));
+        DelayProbe.Result result = probe(probe, load, rate, Time.nanos(seconds));
         String row = Markdown.format("%,d writes/s: ", rate);
         table.count(row + "reply, p50, µs", result.replied().getValueAtPercentile(50));
         table.count(row + "visible, p50, µs", result.visible().getValueAtPercentile(50));

@@ -1,5 +1,6 @@
 package dev.millrace.bench.replication;
 
+import static dev.millrace.bench.comparison.Markdown.format;
 import static dev.millrace.bench.servers.PlainClient.command;
 
 import dev.millrace.bench.servers.PlainClient;
@@ -23,7 +24,7 @@ enum LargeValue {
   static final int ELEMENT_BYTES = 1000;
 
   private static final String KEY = "large";
-  private static final String ELEMENT = Contest.value(ELEMENT_BYTES - 10);
+  private static final String ELEMENT = ValueDraw.incompressible(ELEMENT_BYTES - 10);
   private static final String DAY_SECONDS = "86400";
   private static final int CONSUMERS = 10;
 
@@ -134,6 +135,6 @@ enum LargeValue {
   }
 
   private static String text(long element) {
-    return String.format(Locale.ROOT, "%010d", element) + ELEMENT;
+    return format("%010d", element) + ELEMENT;
   }
 }

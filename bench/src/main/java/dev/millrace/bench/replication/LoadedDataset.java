@@ -1,79 +1,49 @@
 package dev.millrace.bench.replication;
 
-import dev.millrace.bench.load.ClosedLoop;
+import dev.millrace.bench.comparison.RunningServer;
+import dev.millrace.bench.load.ConstantRate;
 import dev.millrace.bench.load.Form;
+import dev.millrace.bench.load.KeyDraw;
 import dev.millrace.bench.load.SteadyLoad;
-import dev.millrace.bench.servers.MeasuredServer;
-import dev.millrace.bench.servers.PlainClient;
+import dev.millrace.bench.servers.Time;
 import java.io.IOException;
+import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Option;
 
-/**
- * Options and write load for a dataset whose keys are overwritten at a constant rate.
- *
- * <p>Owned by: the benchmark's main thread.
- */
+/** The options of a dataset whose keys are overwritten at a constant rate. */
 final class LoadedDataset {
-  private static final int FULL_SPEED_PIPELINE = 16;
+  static final String[] OPTIONS = {
+    "--gigabytes", "--rate", "--value-bytes", "--undisturbed-seconds"
+  };
 
-  @Option(names = "--gigabytes", description = "Size of the dataset.", defaultValue = "4")
-  private double gigabytes;
+  @Option(names = "--gigabytes", description = "Size of the dataset.")
+  private double gigabytes = 4;
 
-  @Option(names = "--rate", description = "Writes per second.", defaultValue = "1000")
-  private double rate;
+  @Option(names = "--rate", description = "Writes per second.")
+  double rate = 1000;
 
-  @Option(names = "--value-bytes", description = "Value size in bytes.", defaultValue = "1000")
-  private int valueBytes;
+  @Option(names = "--value-bytes", description = "Value size in bytes.")
+  int valueBytes = 1000;
 
-  @Option(
-      names = "--undisturbed-seconds",
-      description = "Seconds of undisturbed baseline measurement.",
-      defaultValue = "60")
-  private double undisturbedSeconds;
-
-  void check(Contest contest) {
-    contest.requirePositive("--gigabytes", gigabytes);
-    contest.requirePositive("--rate", rate);
-    contest.requirePositive("--value-bytes", valueBytes);
-    contest.requirePositive("--undisturbed-seconds", undisturbedSeconds);
-  }
-
-  double undisturbedSeconds() {
-    return undisturbedSeconds;
-  }
-
-  double rate() {
-    return rate;
-  }
-
-  int valueBytes() {
-    return valueBytes;
-  }
+  @Option(names = "--undisturbed-seconds", description = "Duration of the baseline measurement.")
+  double undisturbedSeconds = 60;
 
   long keys() {
     return Math.max(1, (long) (gigabytes * 1e9 / valueBytes));
   }
 
-  /** Sets every key once. */
-  void fill(Contest contest, MeasuredServer server, PlainClient client) throws IOException {
-    contest.fill(server, client, keys(), valueBytes);
+  SteadyLoad write(RunningServer server, int connections) {
+    String value = ValueDraw.incompressible(valueBytes);
+    ConstantRate sets =
+        new ConstantRate(server.plainPort(), connections, Form.SET, value, KeyDraw.uniform(keys()));
+    return new SteadyLoad(sets, rate, Long.MAX_VALUE);
   }
 
-  /** Sends the given number of writes as fast as the server accepts them. */
-  void writeAtFullSpeed(Contest contest, MeasuredServer server, long writes) throws IOException {
-    new ClosedLoop(
-            server.port(),
-            contest.connections(),
-            FULL_SPEED_PIPELINE,
-            Form.SET,
-            Contest.value(valueBytes),
-            Contest.randomKeys(keys()))
-        .run(writes);
-  }
-
-  /** Starts the write load, which stops after {@code secondsMax} at the latest. */
-  SteadyLoad write(Contest contest, MeasuredServer server, double secondsMax) {
-    return new SteadyLoad(
-        contest.writes(server, keys(), valueBytes), rate, (long) (rate * secondsMax));
+  /** Returns the latencies of the undisturbed seconds, which begin after {@code leadSeconds}. */
+  Histogram baseline(SteadyLoad load, double leadSeconds) throws IOException, InterruptedException {
+    Time.sleep(leadSeconds);
+    load.latencies();
+    Time.sleep(undisturbedSeconds);
+    return load.latencies();
   }
 }

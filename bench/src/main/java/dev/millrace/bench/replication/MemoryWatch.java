@@ -1,10 +1,11 @@
 package dev.millrace.bench.replication;
 
+import dev.millrace.bench.comparison.Figures;
+import dev.millrace.bench.load.PacedClients;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
 import java.io.IOException;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
+import java.util.List;
 
 /**
  * Samples a server's memory usage four times per second and records the peaks.
@@ -12,9 +13,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Samples on its own thread; any thread may read the results.
  */
 final class MemoryWatch implements AutoCloseable {
-  private static final long SAMPLE_MILLIS = 250;
+  private static final int SAMPLES_PER_SECOND = 4;
   private static final int SAMPLES_PER_PAGE_WALK = 4;
-  private static final long END_MILLIS_MAX = 5_000;
 
   /**
    * A server's memory usage: either one sample, or the maximum of each value over several samples.
@@ -40,11 +40,10 @@ final class MemoryWatch implements AutoCloseable {
   private final MeasuredServer server;
   private final boolean withChildren;
   private final PlainClient client;
-  private final Thread thread;
+  private final PacedClients sampler;
+  private Usage first = Usage.NONE;
   private Usage highest = Usage.NONE;
   private int samples;
-  private @Nullable IOException failure;
-  private volatile boolean ended;
 
   /**
    * Starts sampling the server's memory usage.
@@ -56,24 +55,7 @@ final class MemoryWatch implements AutoCloseable {
     this.server = server;
     this.withChildren = withChildren;
     this.client = new PlainClient(server.port());
-    this.thread = Thread.ofPlatform().daemon().name("memory-watch").start(this::watch);
-  }
-
-  private void watch() {
-    try {
-      while (!ended) {
-        sample(false);
-        TimeUnit.MILLISECONDS.sleep(SAMPLE_MILLIS);
-      }
-    } catch (IOException e) {
-      failed(e);
-    } catch (InterruptedException e) {
-      // Interrupted by close().
-    }
-  }
-
-  private synchronized void failed(IOException e) {
-    failure = e;
+    this.sampler = new PacedClients(List.of(() -> sample(false)), SAMPLES_PER_SECOND);
   }
 
   private synchronized Usage sample(boolean everything) throws IOException {
@@ -91,27 +73,27 @@ final class MemoryWatch implements AutoCloseable {
   /** Forgets the peak memory usage so far. Then takes a new sample and returns it. */
   synchronized Usage restart() throws IOException {
     highest = Usage.NONE;
-    return sample(true);
+    first = sample(true);
+    return first;
   }
 
-  /** The peaks since {@link #restart}, including a fresh sample. */
-  synchronized Usage highest() throws IOException {
-    if (failure != null) {
-      throw new IOException("cannot read the memory usage", failure);
-    }
+  /** The peaks above the sample of {@link #restart}, including a fresh sample. */
+  synchronized Figures growth() throws IOException {
+    sampler.requireNoFailure();
     sample(true);
-    return highest;
+    Figures peaks = new Figures();
+    peaks.megabytes("growth of used_memory, MB", highest.usedBytes - first.usedBytes);
+    peaks.megabytes("growth of resident memory, MB", highest.residentBytes - first.residentBytes);
+    if (withChildren) {
+      peaks.megabytes("growth with its child, MB", highest.combinedBytes - first.combinedBytes);
+      peaks.megabytes("current_cow_peak, MB", highest.copiedBytes);
+    }
+    return peaks;
   }
 
   @Override
   public void close() throws IOException {
-    ended = true;
-    thread.interrupt();
-    try {
-      thread.join(END_MILLIS_MAX);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    sampler.close();
     client.close();
   }
 }

@@ -1,12 +1,16 @@
 package dev.millrace.bench.replication;
 
 import dev.millrace.bench.comparison.Markdown;
+import dev.millrace.bench.comparison.Resources;
 import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.servers.ClusterNodes;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.Replica;
+import dev.millrace.bench.servers.Time;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -17,9 +21,6 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "full-sync",
-    mixinStandardHelpOptions = true,
-    sortOptions = false,
-    showDefaultValues = true,
     description = "Measure how long a new replica needs until it has caught up.")
 final class NewReplica extends ReplicaComparison {
   /** Lets the master fsync its dataset before the measurement. */
@@ -37,10 +38,6 @@ final class NewReplica extends ReplicaComparison {
   @Option(names = "--diskless-load", description = "The peers' repl-diskless-load.")
   private String disklessLoad = "on-empty-db";
 
-  NewReplica(Contender millrace) {
-    super(millrace);
-  }
-
   @Override
   protected void readOptions() {
     requirePositive("--keys", "--value-bytes", "--replicas");
@@ -56,10 +53,16 @@ final class NewReplica extends ReplicaComparison {
 
   @Override
   protected void measure() throws IOException, InterruptedException {
-    compare(Contest.directive("repl-diskless-load", disklessLoad), this::measure);
+    inTurn(lineup.all(), this::measure);
   }
 
-  private void measure(RunningServer master) throws IOException, InterruptedException {
+  private void measure(Contender contender, Resources resources)
+      throws IOException, InterruptedException {
+    List<String> settings = new ArrayList<>(BENCHMARK_SETTINGS);
+    if (lineup.runsPeer(contender)) {
+      settings.addAll(List.of("--repl-diskless-load", disklessLoad));
+    }
+    RunningServer master = startOnVolume(contender, settings, resources);
     // A killed replica stays a node of its cluster, and would disturb the next one.
     int count = ClusterNodes.isNode(master.process()) ? 1 : replicas;
     fill(master, keys, valueBytes);
@@ -74,7 +77,7 @@ final class NewReplica extends ReplicaComparison {
         master.requireSameKeyCount(server);
         table.decimal(row + "caught up after, s", (System.nanoTime() - start) / 1e9);
         // A fork's CPU time is counted only once its parent has reaped it.
-        Thread.sleep(Contest.SETTLE_MILLIS);
+        Time.settle();
         table.decimal(row + "master's CPU time, s", cpuSeconds(master.process()) - masterBefore);
         table.decimal(row + "own CPU time, s", cpuSeconds(server) - replicaBefore);
       }

@@ -30,7 +30,7 @@ final class NumberedWrites {
   NumberedWrites(int client, int keys, int valueBytes) {
     this.keyPrefix = "key:" + client + ":";
     this.keys = keys;
-    this.padding = Contest.value(valueBytes - DIGITS);
+    this.padding = ValueDraw.incompressible(valueBytes - DIGITS);
   }
 
   /** Sends the next pipeline and waits for its replies; an error reply is thrown. */

@@ -146,7 +146,7 @@ final class PeakMeter {
 
   /** Not a number for a server without a JIT compiler. */
   private static double compilerSeconds(ProcessFacts process) throws IOException {
-    long nanos = new ThreadTimes(process.pid()).compilerNanos();
+    long nanos = new ThreadTimes(process.pid()).nanos(ThreadTimes::isCompiler);
     return nanos == 0 ? Double.NaN : nanos / 1e9;
   }
 }

@@ -3,6 +3,7 @@ package dev.millrace.bench.replication;
 import dev.millrace.bench.comparison.Digits;
 import dev.millrace.bench.comparison.Lineup;
 import dev.millrace.bench.comparison.Quartiles;
+import dev.millrace.bench.comparison.RatioSummary;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;

@@ -1,15 +1,19 @@
 package dev.millrace.bench.replication;
 
+import static dev.millrace.bench.comparison.Markdown.cells;
+
+import dev.millrace.bench.comparison.BarChart;
 import dev.millrace.bench.comparison.Digits;
 import dev.millrace.bench.comparison.Lineup;
 import dev.millrace.bench.comparison.Markdown;
+import dev.millrace.bench.comparison.Quartiles;
+import dev.millrace.bench.comparison.RatioSummary;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 
-/** The results of a {@link SustainedPeak} as Markdown. */
+/** The results of a {@link SustainedPeak} as Markdown and as a chart. */
 record PeakTables(PeakResults results) {
   private static final String DISTURBED = " (disturbed)";
 
@@ -114,6 +118,41 @@ record PeakTables(PeakResults results) {
         + cells(rated(), server -> bold(results.ratio(load, server, figure)));
   }
 
+  /** Draws the rates. Loads with only disturbed runs are left out. */
+  String chart() {
+    List<BarChart.Row> rows = new ArrayList<>();
+    List<String> omitted = new ArrayList<>();
+    for (PeakLoad load : results.comparedLoads()) {
+      if (results.isDisturbed(load)) {
+        omitted.add(load.toString());
+      } else {
+        List<BarChart.Bar> bars = servers().stream().map(server -> bar(load, server)).toList();
+        rows.add(new BarChart.Row(load.toString(), load.description, bars));
+      }
+    }
+    String caption = "Labels are operations per second.";
+    RatioSummary summary = results.summary(servers().getFirst(), PeakFigure.RATE);
+    if (summary.loads() > 1) {
+      String mean = " Geometric mean of %d applications, which pipeline: %s ×.";
+      caption += Markdown.format(mean, summary.loads(), ratio(summary.geometricMean()));
+    }
+    if (!omitted.isEmpty()) {
+      caption += " Counted but not shown, because of steal: " + String.join(", ", omitted) + ".";
+    }
+    String title = "Write peaks with an AOF and a replica: rate relative to the best peer's";
+    BarChart chart = new BarChart(servers());
+    chart.panel(title, results.reference(), rows);
+    return chart.finish(title, caption);
+  }
+
+  private BarChart.Bar bar(PeakLoad load, String server) {
+    double ratio = results.ratio(load, server, PeakFigure.RATE);
+    String label = PeakFigure.RATE.cell(results.figure(load, server, PeakFigure.RATE));
+    return new BarChart.Bar(
+        new Quartiles(ratio, ratio, ratio),
+        rated().contains(server) ? label + " (" + ratio(ratio) + " ×)" : label);
+  }
+
   private List<String> servers() {
     return Lineup.titles(results.lineup.all());
   }
@@ -132,9 +171,5 @@ record PeakTables(PeakResults results) {
 
   private static String bold(double value) {
     return "**" + ratio(value) + "**";
-  }
-
-  private static <T> String cells(List<T> columns, Function<T, String> cell) {
-    return columns.stream().map(each -> " | " + cell.apply(each)).collect(Collectors.joining());
   }
 }

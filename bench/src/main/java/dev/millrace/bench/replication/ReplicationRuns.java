@@ -1,67 +1,53 @@
 package dev.millrace.bench.replication;
 
 import dev.millrace.bench.servers.Contender;
-import java.io.IOException;
-import java.io.PrintStream;
-import java.io.PrintWriter;
-import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.stream.Stream;
 import picocli.CommandLine;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 
-/**
- * The {@code bench/replication} command. It benchmarks Millrace and Redis in turn, each as a master
- * with a replica, and prints one table for both.
- *
- * <p>Owned by: the main thread.
- */
-@Command(
-    name = "bench/replication",
-    mixinStandardHelpOptions = true,
-    description = "Measure replication and snapshots on Millrace and on Redis.")
+/** The subcommands of {@code bench/replication}. */
 public final class ReplicationRuns {
   private ReplicationRuns() {}
 
-  /** Runs the benchmark named by the arguments. */
-  public static void main(String[] arguments) throws IOException {
-    System.exit(commandLine(Contender.millrace(), System.out).execute(arguments));
+  public static CommandSpec all() {
+    CommandSpec root =
+        CommandSpec.create().name("bench/replication").mixinStandardHelpOptions(true);
+    root.usageMessage().description("Measure replication and snapshots on Millrace and its peers.");
+    root.addSubcommand(null, new CommandLine(new CatchUp()));
+    addPreset(
+        root,
+        "apply",
+        "--writes=2000000 --keys=100000 --value-bytes=64 --only=set --stock-master=true --rounds=5 --contenders=millrace,redis7");
+    addPreset(root, "race", "--writes=2000000 --keys=5000000 --value-bytes=64");
+    addPreset(root, "outage", "--seconds=600 --rounds=1 --contenders=millrace,redis7");
+    Stream.of(
+            new SustainedPeak(),
+            new Delay(),
+            new NewReplica(),
+            new SlowReplica(),
+            new CompressedLinks(),
+            new CompressionCost(),
+            new RetainedHistory(),
+            new SlotMove(),
+            new SlowVolume(),
+            new Snapshot(),
+            new StreamTransfer(),
+            new SynchronousWrites(),
+            new Followers())
+        .forEach(each -> root.addSubcommand(null, new CommandLine(each)));
+    return root;
   }
 
-  /** Builds the command for the given Millrace build. Tables are printed to {@code out}. */
-  static CommandLine commandLine(Contender millrace, PrintStream out) {
-    return new CommandLine(new ReplicationRuns())
-        .addSubcommand(new Apply(millrace))
-        .addSubcommand(new SustainedPeak(millrace))
-        .addSubcommand(new CatchUp(millrace))
-        .addSubcommand(new Race(millrace))
-        .addSubcommand(new Delay(millrace))
-        .addSubcommand(new NewReplica(millrace))
-        .addSubcommand(new FullSyncLoop(millrace))
-        .addSubcommand(new CompressedLinks(millrace))
-        .addSubcommand(new CompressionCost(millrace))
-        .addSubcommand(new RetainedHistory(millrace))
-        .addSubcommand(new Outage(millrace))
-        .addSubcommand(new SlotMove(millrace))
-        .addSubcommand(new SlowVolume(millrace))
-        .addSubcommand(new Snapshot(millrace))
-        .addSubcommand(new StreamTransfer(millrace))
-        .addSubcommand(new Agreement(millrace))
-        .addSubcommand(new Followers(millrace))
-        .setOut(new PrintWriter(out, true, StandardCharsets.UTF_8))
-        .setCaseInsensitiveEnumValuesAllowed(true)
-        .setExecutionExceptionHandler(ReplicationRuns::explain);
-  }
-
-  /** Prints a plain message for I/O failures; only programming errors get a stack trace. */
-  private static int explain(Exception failure, CommandLine run, ParseResult parsed)
-      throws Exception {
-    if (!(failure instanceof IOException)) {
-      throw failure;
-    }
-    run.getErr().println(run.getCommandSpec().qualifiedName() + ": " + failure.getMessage());
-    for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
-      run.getErr().println("  caused by " + cause);
-    }
-    return CommandLine.ExitCode.SOFTWARE;
+  /** Adds another name for {@link CatchUp}, with other defaults. */
+  private static void addPreset(CommandSpec root, String name, String options) {
+    Map<String, String> defaults = new HashMap<>();
+    Contender.words(options).forEach(each -> defaults.put(each.split("=")[0], each.split("=")[1]));
+    CommandLine preset = new CommandLine(new CatchUp()).setCommandName(name);
+    preset.getCommandSpec().usageMessage().description("The same as catch-up " + options);
+    preset.setDefaultValueProvider(option -> defaults.get(((OptionSpec) option).longestName()));
+    root.addSubcommand(name, preset);
   }
 }

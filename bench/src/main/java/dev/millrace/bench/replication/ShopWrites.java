@@ -1,6 +1,7 @@
 package dev.millrace.bench.replication;
 
 import dev.millrace.bench.servers.PlainClient;
+import dev.millrace.bench.servers.Replica;
 import java.io.IOException;
 import java.util.Base64;
 import java.util.HexFormat;
@@ -45,16 +46,12 @@ final class ShopWrites {
 
   /** Writes until the server's replication stream has grown by at least {@code bytes}. */
   void write(PlainClient client, long bytes) throws IOException {
-    long end = offset(client) + bytes;
-    for (long left = bytes; left > 0; left = end - offset(client)) {
+    long end = Replica.masterOffset(client) + bytes;
+    for (long left = bytes; left > 0; left = end - Replica.masterOffset(client)) {
       // Estimate how many commands are still needed, at 1000 bytes each. Real commands are shorter,
       // so the estimate is never too high.
       client.fill(Math.max(BATCH, left / 1000), _ -> next());
     }
-  }
-
-  private static long offset(PlainClient client) throws IOException {
-    return client.info("replication", "master_repl_offset");
   }
 
   /** Returns the next random write, encoded by {@link PlainClient#command}. */

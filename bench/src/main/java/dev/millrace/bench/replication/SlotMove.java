@@ -1,25 +1,28 @@
 package dev.millrace.bench.replication;
 
-import dev.millrace.bench.comparison.Table;
+import static dev.millrace.bench.comparison.Markdown.format;
+
+import dev.millrace.bench.comparison.Figures;
+import dev.millrace.bench.comparison.Percentile;
+import dev.millrace.bench.comparison.Resources;
+import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.servers.ClusterNodes;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
+import dev.millrace.bench.servers.Programs;
+import dev.millrace.bench.servers.Time;
 import java.io.IOException;
 import java.math.BigInteger;
-import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.PrimitiveIterator;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -31,171 +34,112 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "move",
-    mixinStandardHelpOptions = true,
-    sortOptions = false,
-    showDefaultValues = true,
     description = "Migrate slots to another master while clients write to all slots.")
-final class SlotMove implements Callable<Integer> {
+final class SlotMove extends ReplicationCommand {
   private static final int POLL_MILLIS = 100;
-  private static final long DELETED_NANOS_MAX = TimeUnit.MINUTES.toNanos(2);
+  private static final int DELETED_SECONDS_MAX = 120;
   private static final BigInteger DATABASE_0 = digestOfDatabase0();
 
-  @Option(names = "--slots", description = "Number of slots to migrate.", defaultValue = "8192")
-  private int slots;
+  @Option(names = "--slots", description = "Number of slots to migrate.")
+  private int slots = 8192;
 
-  @Option(
-      names = "--gigabytes",
-      description = "Size of the data in those slots.",
-      defaultValue = "2")
-  private double gigabytes;
+  @Option(names = "--gigabytes", description = "Size of the data in those slots.")
+  private double gigabytes = 2;
 
-  @Option(names = "--value-bytes", description = "Value size in bytes.", defaultValue = "1000")
-  private int valueBytes;
+  @Option(names = "--value-bytes", description = "Value size in bytes.")
+  private int valueBytes = 1000;
 
-  @Option(
-      names = "--hash-fields",
-      description = "Number of fields in one hash that is also migrated.",
-      defaultValue = "3000000")
-  private long hashFields;
+  @Option(names = "--hash-fields", description = "Fields of one hash that is also migrated.")
+  private long hashFields = 3_000_000;
 
-  @Option(names = "--rate", description = "Writes per second.", defaultValue = "30000")
-  private double rate;
+  @Option(names = "--rate", description = "Writes per second.")
+  private double rate = 30_000;
 
-  @Option(
-      names = "--undisturbed-seconds",
-      description = "Seconds of undisturbed baseline measurement.",
-      defaultValue = "20")
-  private double undisturbedSeconds;
+  @Option(names = "--undisturbed-seconds", description = "Duration of the baseline measurement.")
+  private double undisturbedSeconds = 20;
 
   @Option(
       names = "--kill-after",
       paramLabel = "SECONDS",
       description =
           "Kill and restart the source this long after the migration starts; 0 means never."
-              + " Millrace only, with appendfsync always.",
-      defaultValue = "0")
-  private double killAfterSeconds;
+              + " Millrace only, with appendfsync always.")
+  private double killAfterSeconds = 0;
 
-  @Option(
-      names = "--redis-cli",
-      description = "The redis-cli executable that migrates the slots on Redis.",
-      defaultValue = "redis-cli")
+  @Option(names = "--redis-cli", description = "The redis-cli that migrates a peer's slots.")
   private String redisCli = "redis-cli";
 
-  @Mixin private final Contest contest;
-
-  SlotMove(Contender millrace) {
-    contest = new Contest(millrace);
+  SlotMove() {
+    super("millrace", "redis7");
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    contest.requirePositive("--slots", slots);
-    if (slots > ClusterNodes.SLOTS) {
-      throw contest.usageError("a cluster has only " + ClusterNodes.SLOTS + " slots");
-    }
-    contest.requirePositive("--gigabytes", gigabytes);
-    contest.requirePositive("--value-bytes", valueBytes);
-    contest.requirePositive("--rate", rate);
-    contest.requirePositive("--undisturbed-seconds", undisturbedSeconds);
-    List<Contender> contenders =
-        killAfterSeconds > 0
-            ? List.of(
-                contest
-                    .millrace()
-                    .with("Millrace, killed", Contest.directive("appendfsync", "always")))
-            : contest.contenders(contest.redis());
-    Table table = new Table();
-    for (int i = 0; i < contenders.size(); i++) {
-      table.contender(contenders.get(i).title());
-      // Millrace is the first contender.
-      measure(contenders.get(i), i == 0 ? this::migrateAtomically : this::keyByKey, table);
-    }
-    contest.print(
-        table.markdown(
-            String.format(
-                Locale.ROOT,
-                "%,d of %,d slots migrate with %,d keys of %d bytes and a hash of %,d"
-                    + " fields, under %,.0f writes/s to all slots. Latency is measured from each"
-                    + " write's scheduled time until the node that then owns the key acknowledges"
-                    + " it.",
-                slots,
-                ClusterNodes.SLOTS,
-                keys(),
-                valueBytes,
-                hashFields,
-                rate)));
-    return 0;
+  protected void readOptions() {
+    requirePositive("--slots", "--gigabytes", "--value-bytes", "--rate", "--undisturbed-seconds");
+    require(slots <= ClusterNodes.SLOTS, "a cluster has only " + ClusterNodes.SLOTS + " slots");
+  }
+
+  @Override
+  protected String report() {
+    return table.markdown(
+        format(
+            "%,d of %,d slots migrate with %,d keys of %d bytes and a hash of %,d fields, under %,.0f"
+                + " writes/s to all slots. Latency is measured from each write's scheduled time until"
+                + " the node that then owns the key acknowledges it.",
+            slots, ClusterNodes.SLOTS, keys(), valueBytes, hashFields, rate));
+  }
+
+  @Override
+  protected void measure() throws IOException, InterruptedException {
+    Contender killed = millrace().with("Millrace, killed", List.of("--appendfsync", "always"));
+    inTurn(killAfterSeconds > 0 ? List.of(killed) : lineup.all(), this::measure);
   }
 
   private long keys() {
     return Math.max(1, (long) (gigabytes * 1e9 / valueBytes));
   }
 
-  /** A method of migrating slots to the second node. */
-  @FunctionalInterface
-  private interface Migration {
-    /**
-     * Migrates the slots.
-     *
-     * @return how long writes to the slots were paused, as text for the result table
-     */
-    String move(List<MeasuredServer> nodes) throws IOException, InterruptedException;
-  }
-
-  private void measure(Contender contender, Migration migration, Table table)
+  private void measure(Contender contender, Resources resources)
       throws IOException, InterruptedException {
-    Contender withDebug =
-        contender.with(contender.title(), Contest.directive("enable-debug-command", "local"));
-    List<MeasuredServer> nodes = new ArrayList<>();
-    try {
-      nodes.add(contest.start(ClusterNodes.of(withDebug)));
-      nodes.add(contest.start(ClusterNodes.of(withDebug)));
-      ClusterNodes.assignSlots(nodes.getFirst());
-      ClusterNodes.join(nodes.getFirst(), nodes.getLast());
-      fill(nodes.getFirst());
-      BigInteger before = digest(nodes);
-      try (SlotWriters writers =
-          new SlotWriters(nodes.stream().map(MeasuredServer::port).toList(), rate)) {
-        sleep(undisturbedSeconds);
-        writers.latencies(); // discard the JIT warm-up period
-        sleep(undisturbedSeconds);
-        Histogram undisturbed = writers.latencies();
-        contest.log("%s: migrating the slots", contender.title());
-        long start = System.nanoTime();
-        String pauseMillis = migration.move(nodes);
-        table.decimal("duration, s", (System.nanoTime() - start) / 1e9);
-        report(undisturbed, writers.latencies(), table);
-        table.put("writes to these slots paused, ms", pauseMillis);
-        table.count(
-            "keys written meanwhile, each with its last acknowledged value", writers.drain());
-      }
-      contest.log("%s: comparing the datasets", contender.title());
-      awaitDigest(nodes, before);
-      table.put("the dataset, before and after", "equal");
-    } finally {
-      nodes.forEach(MeasuredServer::close);
+    Contender node = ClusterNodes.of(contender.with(List.of("--enable-debug-command", "local")));
+    RunningServer source = start(node, BENCHMARK_SETTINGS, resources);
+    List<MeasuredServer> nodes = new ArrayList<>(List.of(source.process(), source.startEmpty()));
+    // The source may have been restarted.
+    resources.add(() -> nodes.getFirst().kill());
+    fill(source.process());
+    BigInteger before = digest(nodes);
+    try (SlotWriters writers =
+        new SlotWriters(nodes.stream().map(MeasuredServer::port).toList(), rate)) {
+      Time.sleep(undisturbedSeconds);
+      writers.latencies(); // discard the JIT warm-up period
+      Time.sleep(undisturbedSeconds);
+      Histogram undisturbed = writers.latencies();
+      progress.println(format("%s: migrating the slots", contender.title()));
+      long start = System.nanoTime();
+      String pauseMillis =
+          killAfterSeconds > 0 || lineup.runsMillrace(contender)
+              ? migrateAtomically(nodes)
+              : keyByKey(nodes);
+      Figures figures = new Figures().put("duration, s", (System.nanoTime() - start) / 1e9, 2);
+      Percentile.compare(undisturbed, "the migration", writers.latencies(), figures);
+      table.put(figures);
+      table.put("writes to these slots paused, ms", pauseMillis);
+      table.count("keys written meanwhile, each with its last acknowledged value", writers.drain());
     }
-  }
-
-  private static void report(Histogram undisturbed, Histogram moving, Table table) {
-    for (double percentile : List.of(50.0, 99.0, 99.9, 100.0)) {
-      String name =
-          percentile == 100 ? "longest" : "p" + Double.toString(percentile).replace(".0", "");
-      table.decimal(name + " undisturbed, ms", undisturbed.getValueAtPercentile(percentile) / 1e3);
-      table.decimal(
-          name + " during the migration, ms", moving.getValueAtPercentile(percentile) / 1e3);
-    }
-  }
-
-  private static void sleep(double seconds) throws InterruptedException {
-    TimeUnit.MILLISECONDS.sleep((long) (seconds * 1000));
+    progress.println(format("%s: comparing the datasets", contender.title()));
+    // The source deletes the migrated keys asynchronously.
+    Time.await(
+        "an unchanged digest",
+        POLL_MILLIS,
+        DELETED_SECONDS_MAX,
+        () -> digest(nodes).equals(before));
+    table.put("the dataset, before and after", "equal");
   }
 
   /** Writes the keys and the large hash, all in slots that will be migrated. */
   private void fill(MeasuredServer source) throws IOException {
-    contest.log("%s: writing %,d keys", source.name(), keys());
-    String value = Contest.value(valueBytes);
+    progress.println(format("%s: writing %,d keys", source.name(), keys()));
+    String value = ValueDraw.incompressible(valueBytes);
     PrimitiveIterator.OfLong numbers =
         LongStream.iterate(0, i -> i + 1).filter(i -> moves("key:" + i)).iterator();
     String hash =
@@ -214,14 +158,14 @@ final class SlotMove implements Callable<Integer> {
     return ClusterNodes.slot(key) < slots;
   }
 
-  /** Migrates with CLUSTER MIGRATION, killing the source midway if {@code --kill-after} is set. */
+  /** Migrates with CLUSTER MIGRATION, and returns for how long writes were paused. */
   private String migrateAtomically(List<MeasuredServer> nodes)
       throws IOException, InterruptedException {
     int target = nodes.getLast().port();
-    cli(target, "cluster", "migration", "import", "0", Integer.toString(slots - 1));
+    cli(target, "cluster migration import 0 " + (slots - 1));
     if (killAfterSeconds > 0) {
-      sleep(killAfterSeconds);
-      contest.log("killing the source while it is %s", status(target, "state"));
+      Time.sleep(killAfterSeconds);
+      progress.println(format("killing the source while it is %s", status(target, "state")));
       nodes.set(0, nodes.getFirst().killAndStart());
     }
     String state = status(target, "state");
@@ -239,63 +183,31 @@ final class SlotMove implements Callable<Integer> {
    * Sends CLUSTER MIGRATION STATUS to the node that imports the slots, and returns one field of the
    * reply.
    */
-  private String status(int target, String field) throws IOException, InterruptedException {
-    List<String> lines = cli(target, "cluster", "migration", "status", "all").lines().toList();
+  private String status(int target, String field) throws IOException {
+    List<String> lines = cli(target, "cluster migration status all").lines().toList();
     return lines.get(lines.indexOf(field) + 1);
   }
 
   /** Migrates with {@code redis-cli --cluster reshard}, which works on any cluster. */
-  private String keyByKey(List<MeasuredServer> nodes) throws IOException, InterruptedException {
+  private String keyByKey(List<MeasuredServer> nodes) throws IOException {
+    String reshard =
+        "--cluster reshard 127.0.0.1:%d --cluster-from %s --cluster-to %s --cluster-slots %d --cluster-yes";
     int source = nodes.getFirst().port();
-    run(
-        "--cluster",
-        "reshard",
-        "127.0.0.1:" + source,
-        "--cluster-from",
-        cli(source, "cluster", "myid"),
-        "--cluster-to",
-        cli(nodes.getLast().port(), "cluster", "myid"),
-        "--cluster-slots",
-        Integer.toString(slots),
-        "--cluster-yes");
+    cli(
+        source,
+        format(
+            reshard,
+            source,
+            nodes.getFirst().call("CLUSTER MYID"),
+            nodes.getLast().call("CLUSTER MYID"),
+            slots));
     return "";
   }
 
-  private String cli(int port, String... words) throws IOException, InterruptedException {
-    List<String> arguments = new ArrayList<>(List.of("-p", Integer.toString(port)));
-    arguments.addAll(List.of(words));
-    return run(arguments.toArray(String[]::new));
-  }
-
-  /** Runs redis-cli and returns its trimmed output. */
-  private String run(String... arguments) throws IOException, InterruptedException {
+  private String cli(int port, String arguments) throws IOException {
     List<String> command = new ArrayList<>(List.of(redisCli));
-    command.addAll(List.of(arguments));
-    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    if (process.waitFor() != 0) {
-      throw new IOException(
-          command + " failed: " + output.substring(Math.max(0, output.length() - 1000)));
-    }
-    return output.strip();
-  }
-
-  /**
-   * Waits until the keys of all nodes together have the expected digest. This can take a while,
-   * because the source node deletes the migrated keys asynchronously.
-   */
-  private static void awaitDigest(List<MeasuredServer> nodes, BigInteger wanted)
-      throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + DELETED_NANOS_MAX;
-    BigInteger found = digest(nodes);
-    while (!found.equals(wanted)) {
-      if (System.nanoTime() > deadline) {
-        throw new IOException(
-            "the digest was " + wanted.toString(16) + " and is " + found.toString(16));
-      }
-      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-      found = digest(nodes);
-    }
+    command.addAll(Contender.words("-h 127.0.0.1 -p " + port + " " + arguments));
+    return Programs.output(new ProcessBuilder(command));
   }
 
   /**
@@ -308,10 +220,8 @@ final class SlotMove implements Callable<Integer> {
   private static BigInteger digest(List<MeasuredServer> nodes) throws IOException {
     BigInteger all = BigInteger.ZERO;
     for (MeasuredServer node : nodes) {
-      try (PlainClient client = new PlainClient(node.port())) {
-        BigInteger digest = new BigInteger(client.call("DEBUG DIGEST"), 16);
-        all = digest.signum() == 0 ? all : all.xor(digest).xor(DATABASE_0);
-      }
+      BigInteger digest = new BigInteger(node.call("DEBUG DIGEST"), 16);
+      all = digest.signum() == 0 ? all : all.xor(digest).xor(DATABASE_0);
     }
     return all;
   }

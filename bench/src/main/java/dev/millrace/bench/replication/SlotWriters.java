@@ -1,5 +1,6 @@
 package dev.millrace.bench.replication;
 
+import dev.millrace.bench.load.PacedClients;
 import dev.millrace.bench.servers.ClusterNodes;
 import dev.millrace.bench.servers.PlainClient;
 import java.io.IOException;
@@ -11,15 +12,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
-import org.HdrHistogram.Recorder;
 
 /**
  * Clients that send pipelined writes to a two-node cluster at a constant rate and follow redirects.
@@ -33,18 +29,17 @@ final class SlotWriters implements AutoCloseable {
   private static final int CLIENTS = 8;
   private static final int PIPELINE = 10;
   private static final int KEYS_PER_CLIENT = 10_000;
-  private static final int MICROS_MAX = 600_000_000;
+
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
   private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final List<Integer> ports;
-  private final double perSecond;
-  private final Recorder micros = new Recorder(MICROS_MAX, 3);
-  private final ExecutorService threads =
-      Executors.newFixedThreadPool(CLIENTS, Thread.ofPlatform().daemon().factory());
+
   private final List<Client> clients = new ArrayList<>();
-  private final List<Future<?>> running = new ArrayList<>();
-  private volatile boolean ended;
+  private final PacedClients running;
+
+  /** Ends the retries of a write after the benchmark has failed. */
+  private volatile boolean abandoned;
 
   /**
    * Starts the clients.
@@ -53,35 +48,15 @@ final class SlotWriters implements AutoCloseable {
    */
   SlotWriters(List<Integer> ports, double perSecond) {
     this.ports = ports;
-    this.perSecond = perSecond;
-    long start = System.nanoTime();
     for (int i = 0; i < CLIENTS; i++) {
-      Client client = new Client(i);
-      clients.add(client);
-      running.add(
-          threads.submit(() -> {
-            client.run(start);
-            return client;
-          }));
+      clients.add(new Client(i));
     }
+    running = new PacedClients(clients, perSecond / PIPELINE);
   }
 
   /** The latencies in microseconds since the previous call. */
-  Histogram latencies() throws IOException, InterruptedException {
-    for (Future<?> client : running) {
-      if (client.isDone()) {
-        awaitEnd(client);
-      }
-    }
-    return micros.getIntervalHistogram();
-  }
-
-  private static void awaitEnd(Future<?> client) throws IOException, InterruptedException {
-    try {
-      client.get();
-    } catch (ExecutionException e) {
-      throw new IOException("a client failed", e.getCause());
-    }
+  Histogram latencies() throws IOException {
+    return running.latencies();
   }
 
   /**
@@ -90,27 +65,27 @@ final class SlotWriters implements AutoCloseable {
    * @return the number of keys written
    * @throws IOException if a key does not have its last acknowledged value
    */
-  long drain() throws IOException, InterruptedException {
-    ended = true;
+  long drain() throws IOException {
+    running.stop();
+    running.requireNoFailure();
     long keys = 0;
-    for (int i = 0; i < CLIENTS; i++) {
-      awaitEnd(running.get(i));
-      keys += clients.get(i).drain();
+    for (Client client : clients) {
+      keys += client.drain();
     }
     return keys;
   }
 
   @Override
   public void close() throws IOException {
-    ended = true;
-    threads.shutdown();
+    abandoned = true;
+    running.close();
     for (Client client : clients) {
       client.close();
     }
   }
 
   /** One client, with a connection to each node. */
-  private final class Client implements AutoCloseable {
+  private final class Client implements PacedClients.Exchange, AutoCloseable {
     private final int number;
     private final SplittableRandom random;
     private final Map<Integer, PlainClient> links = new HashMap<>();
@@ -132,33 +107,22 @@ final class SlotWriters implements AutoCloseable {
       return portOfSlot[ClusterNodes.slot(name(key))];
     }
 
-    void run(long start) throws IOException {
-      double nanosBetween = 1e9 * CLIENTS * PIPELINE / perSecond;
-      for (long i = 0; !ended; i++) {
-        long due = start + (long) ((i + (double) number / CLIENTS) * nanosBetween);
-        for (long wait = due - System.nanoTime(); wait > 0; wait = due - System.nanoTime()) {
-          LockSupport.parkNanos(wait);
-        }
-        write(due);
-        long taken = Math.max(0, System.nanoTime() - due) / 1000;
-        micros.recordValueWithCount(Math.min(taken, MICROS_MAX), PIPELINE);
-      }
-    }
-
     /** Writes a batch of random keys, retrying until all are acknowledged. */
-    private void write(long due) throws IOException {
+    @Override
+    public void run() throws IOException {
+      long start = System.nanoTime();
       writes++;
       Set<Integer> left = new HashSet<>();
       while (left.size() < PIPELINE) {
         left.add(random.nextInt(KEYS_PER_CLIENT));
       }
-      while (!left.isEmpty()) {
+      while (!left.isEmpty() && !abandoned) {
         int before = left.size();
         for (int port : ports) {
           attempt(port, left.stream().filter(key -> portOf(key) == port).toList(), left);
         }
         if (left.size() == before) {
-          if (System.nanoTime() - due > TIMEOUT_NANOS) {
+          if (System.nanoTime() - start > TIMEOUT_NANOS) {
             throw new IOException("a write was not accepted for ten minutes");
           }
           LockSupport.parkNanos(RETRY_NANOS);

@@ -1,8 +1,8 @@
 package dev.millrace.bench.replication;
 
-import dev.millrace.bench.comparison.ComparisonCommand;
+import static dev.millrace.bench.comparison.Markdown.format;
+
 import dev.millrace.bench.comparison.Markdown;
-import dev.millrace.bench.comparison.Table;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.HdrHistogram.Histogram;
@@ -26,59 +25,42 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "slow-volume",
-    mixinStandardHelpOptions = true,
-    sortOptions = false,
-    showDefaultValues = true,
     description = "Write to a server whose volume is slow, kill it, and count the lost writes.")
-final class SlowVolume extends ComparisonCommand {
+final class SlowVolume extends ReplicationCommand {
   private static final List<String> APPEND_ONLY = List.of("--appendonly", "yes");
 
-  @Option(names = "--fsync-seconds", description = "Delay of every fsync.", defaultValue = "5")
-  private double fsyncSeconds;
+  @Option(names = "--fsync-seconds", description = "Delay of every fsync.")
+  private double fsyncSeconds = 5;
 
   @Option(
       names = "--volume-megabytes",
-      description = "Limit of writes to the data files, in MB/s; 0 means no limit.",
-      defaultValue = "0")
-  private double volumeMegabytes;
+      description = "Limit of writes to the data files, in MB/s; 0 means no limit.")
+  private double volumeMegabytes = 0;
 
-  @Option(names = "--seconds", description = "Duration of the shortest peak.", defaultValue = "12")
-  private double seconds;
+  @Option(names = "--seconds", description = "Duration of the shortest peak.")
+  private double seconds = 12;
 
   @Option(
       names = "--kills",
       description =
           "Number of peaks for each server. Their ends are spread over one fsync delay, because"
-              + " the loss depends on the moment of the kill.",
-      defaultValue = "2")
-  private int kills;
+              + " the loss depends on the moment of the kill.")
+  private int kills = 2;
 
-  @Option(
-      names = "--warm-seconds",
-      description = "Unmeasured load before the volume becomes slow.",
-      defaultValue = "5")
-  private double warmSeconds;
+  @Option(names = "--warm-seconds", description = "Unmeasured load before the volume becomes slow.")
+  private double warmSeconds = 5;
 
-  @Option(names = "--rate", description = "Writes per second offered.", defaultValue = "40000")
-  private double rate;
+  @Option(names = "--rate", description = "Writes per second offered.")
+  private double rate = 40_000;
 
-  @Option(names = "--value-bytes", description = "Value size in bytes.", defaultValue = "1000")
-  private int valueBytes;
+  @Option(names = "--value-bytes", description = "Value size in bytes.")
+  private int valueBytes = 1000;
 
-  @Option(names = "--keys", description = "Number of distinct keys.", defaultValue = "100000")
-  private int keys;
+  @Option(names = "--keys", description = "Number of distinct keys.")
+  private int keys = 100_000;
 
-  @Option(names = "--cc", description = "The C compiler.", defaultValue = "cc")
+  @Option(names = "--cc", description = "The C compiler.")
   private String compiler = "cc";
-
-  @Option(names = "--connections", description = "Number of writing clients.")
-  private int connections = 50;
-
-  private final Table table = new Table();
-
-  SlowVolume(Contender millrace) {
-    super(millrace);
-  }
 
   @Override
   protected void readOptions() {
@@ -183,13 +165,10 @@ final class SlowVolume extends ComparisonCommand {
     long recoveredBytes = (peak.acknowledged() - peak.lost() - inFlight) * valueBytes;
     if (volumeMegabytes > 0 && volume.limitedBytes() < recoveredBytes / 2) {
       throw new IOException(
-          String.format(
-              Locale.ROOT,
+          format(
               "%s: the write limit did not take effect. %,d bytes of the peak were recovered,"
                   + " but only %,d were written under the limit.",
-              contender.title(),
-              recoveredBytes,
-              volume.limitedBytes()));
+              contender.title(), recoveredBytes, volume.limitedBytes()));
     }
   }
 
@@ -210,27 +189,22 @@ final class SlowVolume extends ComparisonCommand {
   private void reportLosses(List<WritePeak.Outcome> peaks) {
     table.put(
         "acknowledged writes lost by each kill -9",
-        peaks.stream()
-            .map(peak -> String.format(Locale.ROOT, "%,d", peak.lost()))
-            .collect(Collectors.joining("; ")));
+        peaks.stream().map(peak -> format("%,d", peak.lost())).collect(Collectors.joining("; ")));
     table.put(
         "from the first to the last lost write, ms",
         peaks.stream()
-            .map(peak -> String.format(Locale.ROOT, "%,.1f", peak.lostNanos() / 1e6))
+            .map(peak -> format("%,.1f", peak.lostNanos() / 1e6))
             .collect(Collectors.joining("; ")));
   }
 
   private String heading() {
-    return String.format(
-        Locale.ROOT,
+    return format(
         "Every fsync takes %.1f s longer%s. %d writers offer %,.0f SETs/s of %,d bytes to %,d keys"
             + " in pipelines of %d, and one reader sends %d GETs/s. Each server is killed after"
             + " %s s. Latency is measured from each request's"
-            + " scheduled time. Settings: each server's defaults, with appendonly yes.",
+            + " scheduled time. Settings: each server's defaults, with appendonly yes%s.",
         fsyncSeconds,
-        volumeMegabytes > 0
-            ? String.format(Locale.ROOT, ", and files are written at %,.1f MB/s", volumeMegabytes)
-            : "",
+        volumeMegabytes > 0 ? format(", and files are written at %,.1f MB/s", volumeMegabytes) : "",
         connections,
         rate,
         valueBytes,
@@ -238,7 +212,8 @@ final class SlowVolume extends ComparisonCommand {
         NumberedWrites.PIPELINE,
         WritePeak.READS_PER_SECOND,
         IntStream.range(0, kills)
-            .mapToObj(i -> String.format(Locale.ROOT, "%.1f", peakSeconds(i)))
-            .collect(Collectors.joining(" s and, in a new peak, after ")));
+            .mapToObj(i -> format("%.1f", peakSeconds(i)))
+            .collect(Collectors.joining(" s and, in a new peak, after ")),
+        lineupOptions.describeDirectives());
   }
 }

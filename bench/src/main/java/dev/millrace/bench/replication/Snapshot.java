@@ -1,15 +1,22 @@
 package dev.millrace.bench.replication;
 
-import dev.millrace.bench.comparison.Table;
+import static dev.millrace.bench.comparison.Markdown.format;
+
+import dev.millrace.bench.comparison.Figures;
+import dev.millrace.bench.comparison.Percentile;
+import dev.millrace.bench.comparison.Resources;
+import dev.millrace.bench.comparison.RunningServer;
+import dev.millrace.bench.load.PacedClients;
 import dev.millrace.bench.load.SteadyLoad;
 import dev.millrace.bench.servers.Contender;
-import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
+import dev.millrace.bench.servers.ProcessFacts;
+import dev.millrace.bench.servers.Saves;
+import dev.millrace.bench.servers.Time;
 import java.io.IOException;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
-import java.util.concurrent.Callable;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -20,187 +27,160 @@ import picocli.CommandLine.Option;
  *
  * <p>Owned by: the main thread.
  */
-@Command(
-    name = "snapshot",
-    mixinStandardHelpOptions = true,
-    sortOptions = false,
-    showDefaultValues = true,
-    description = "Take a snapshot of a server under write load.")
-final class Snapshot implements Callable<Integer> {
-  private static final long POLL_MILLIS = 20;
+@Command(name = "snapshot", description = "Take a snapshot of a server under write load.")
+final class Snapshot extends ReplicationCommand {
+  private static final int POLL_MILLIS = 20;
 
-  @Option(
-      names = "--warm-seconds",
-      description = "Seconds of unmeasured warm-up writes, for the JIT compiler.",
-      defaultValue = "15")
-  private double warmSeconds;
+  @Option(names = "--warm-seconds", description = "Unmeasured writes, for the JIT compiler.")
+  private double warmSeconds = 15;
 
-  @Option(names = "--save-seconds", description = "Timeout for a snapshot.", defaultValue = "600")
-  private double saveSeconds;
+  @Option(names = "--save-seconds", description = "Timeout for a snapshot.")
+  private double saveSeconds = 600;
 
-  @Option(
-      names = "--large-values",
-      description = "Instead of many keys, one large value of each type under writes to it.")
+  @Option(names = "--large-values", description = "Instead of many keys, one value of each type.")
   private boolean largeValues;
 
-  @Option(
-      names = "--large-value-megabytes",
-      description = "Size of each large value.",
-      defaultValue = "500")
-  private double largeValueMegabytes;
+  @Option(names = "--large-value-megabytes", description = "Size of each large value.")
+  private double largeValueMegabytes = 500;
 
   @Option(names = "--types", split = ",", description = "Types of large value.")
   private List<LargeValue> types = List.of(LargeValue.values());
 
   @Mixin private final LoadedDataset dataset = new LoadedDataset();
-  @Mixin private final Contest contest;
 
-  Snapshot(Contender millrace) {
-    contest = new Contest(millrace);
+  Snapshot() {
+    super("millrace", "redis7");
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    dataset.check(contest);
-    if (largeValues) {
-      contest.requirePositive("--large-value-megabytes", largeValueMegabytes);
-      measureLargeValues();
-      return 0;
-    }
-    Table table = new Table();
-    for (Contender contender : contest.contenders(contest.redis())) {
-      measure(contender, table);
-    }
-    contest.print(
-        table.markdown(
-            String.format(
-                Locale.ROOT,
-                "BGSAVE of %,d keys of %d bytes under %,.0f writes/s, after %.0f s"
-                    + " undisturbed. Latency is measured from each write's scheduled time.",
+  protected void readOptions() {
+    requirePositive("--large-value-megabytes");
+    requirePositive(LoadedDataset.OPTIONS);
+  }
+
+  @Override
+  protected String report() {
+    String large =
+        "BGSAVE of one value of %,.0f MB under %,.0f writes/s to it. A server that lacks a type has no figures for it.";
+    String many =
+        "BGSAVE of %,d keys of %d bytes under %,.0f writes/s, after %.0f s undisturbed. Latency is measured from each write's scheduled time.";
+    return table.markdown(
+        largeValues
+            ? format(large, largeValueMegabytes, dataset.rate)
+            : format(
+                many,
                 dataset.keys(),
-                dataset.valueBytes(),
-                dataset.rate(),
-                dataset.undisturbedSeconds())));
-    return 0;
+                dataset.valueBytes,
+                dataset.rate,
+                dataset.undisturbedSeconds));
   }
 
-  private void measure(Contender contender, Table table) throws IOException, InterruptedException {
-    try (MeasuredServer server = contest.start(contender);
-        PlainClient client = new PlainClient(server.port());
-        MemoryWatch memory = new MemoryWatch(server, true)) {
-      dataset.fill(contest, server, client);
-      double secondsMax = warmSeconds + dataset.undisturbedSeconds() + saveSeconds + 60;
-      try (SteadyLoad load = dataset.write(contest, server, secondsMax)) {
-        contest.log("%s: writing undisturbed", contender.title());
-        Thread.sleep((long) (warmSeconds * 1000));
-        load.latencies();
-        Thread.sleep((long) (dataset.undisturbedSeconds() * 1000));
-        Histogram undisturbed = load.latencies();
-        MemoryWatch.Usage before = memory.restart();
-        contest.log("%s: taking the snapshot", contender.title());
-        Thread.sleep(Contest.SETTLE_MILLIS);
-        load.latencies(); // discard latencies that memory sampling may have inflated
-        long nanos = save(client);
-        Histogram during = load.latencies();
-        MemoryWatch.Usage highest = memory.highest();
+  @Override
+  protected void measure() throws IOException, InterruptedException {
+    inTurn(lineup.all(), largeValues ? this::measureLargeValues : this::measureKeys);
+  }
 
-        table.contender(contender.title());
-        table.decimal("duration, s", nanos / 1e9);
-        latencies(undisturbed, during, table);
-        table.megabytes(
-            "growth of its resident memory, MB", highest.residentBytes() - before.residentBytes());
-        table.megabytes(
-            "combined memory growth of the server and its child, MB",
-            highest.combinedBytes() - before.combinedBytes());
-        table.megabytes("growth of used_memory, MB", highest.usedBytes() - before.usedBytes());
-        table.megabytes("current_cow_peak, MB", highest.copiedBytes());
-        table.megabytes("rdb_last_cow_size, MB", client.info("persistence", "rdb_last_cow_size"));
-        table.decimal("latest fork, ms", client.info("stats", "latest_fork_usec") / 1000.0);
-      }
+  private void measureKeys(Contender contender, Resources resources)
+      throws IOException, InterruptedException {
+    RunningServer server = start(contender, BENCHMARK_SETTINGS, resources);
+    PlainClient client = server.client();
+    fill(server, dataset.keys(), dataset.valueBytes);
+    try (MemoryWatch memory = new MemoryWatch(server.process(), true);
+        SteadyLoad load = dataset.write(server, connections)) {
+      Histogram undisturbed = dataset.baseline(load, warmSeconds);
+      memory.restart();
+      progress.println("taking the snapshot");
+      Time.settle();
+      load.latencies(); // discard latencies that memory sampling may have inflated
+      Figures figures = new Figures().put("duration, s", save(client), 2);
+      Percentile.compare(undisturbed, "the snapshot", load.latencies(), figures);
+      table.put(figures.putAll("", memory.growth()));
+      table.megabytes("rdb_last_cow_size, MB", client.info("persistence", "rdb_last_cow_size"));
+      table.decimal("latest fork, ms", client.info("stats", "latest_fork_usec") / 1000.0);
     }
   }
 
-  private void measureLargeValues() throws IOException, InterruptedException {
-    Table table = new Table();
-    for (Contender contender : contest.contenders(contest.redis())) {
-      table.contender(contender.title());
-      for (LargeValue value : types) {
-        try (MeasuredServer server = contest.start(contender);
-            PlainClient client = new PlainClient(server.port())) {
-          if (value.isSupportedBy(client)) {
-            contest.log("%s: one %s", contender.title(), value.title());
-            measureLargeValue(value, server, client, table);
-          }
+  private void measureLargeValues(Contender contender, Resources resources)
+      throws IOException, InterruptedException {
+    for (LargeValue value : types) {
+      try (resources) {
+        RunningServer server = start(contender, BENCHMARK_SETTINGS, resources);
+        if (value.isSupportedBy(server.client())) {
+          measure(value, server);
         }
       }
     }
-    contest.print(
-        table.markdown(
-            String.format(
-                Locale.ROOT,
-                "BGSAVE of one value of %,.0f MB under %,.0f writes/s to it. A server that lacks a type has no figures for it.",
-                largeValueMegabytes,
-                dataset.rate())));
   }
 
-  private void measureLargeValue(
-      LargeValue value, MeasuredServer server, PlainClient client, Table table)
+  private void measure(LargeValue value, RunningServer server)
       throws IOException, InterruptedException {
-    long elements =
-        Math.max(2, (long) (largeValueMegabytes * Contest.MEGABYTE / LargeValue.ELEMENT_BYTES));
-    value.fill(client, elements);
-    try (LargeValueWriter writer =
-        new LargeValueWriter(server.port(), value, elements, dataset.rate())) {
-      Thread.sleep((long) (warmSeconds * 1000));
-      server.facts().resetResidentPeak();
-      long before = server.facts().residentBytes();
-      writer.takeLongestMillis();
-      long nanos = save(client);
-      Thread.sleep(Contest.SETTLE_MILLIS);
-      // Redis forks to take a snapshot. Pages duplicated by copy-on-write use extra memory, but do
-      // not increase the parent's RSS, so add them separately.
-      long growth =
-          server.facts().residentPeakBytes()
-              - before
-              + client.info("persistence", "rdb_last_cow_size");
-      table.decimal(value.title() + ": longest wait, ms", writer.takeLongestMillis());
-      table.megabytes(value.title() + ": memory growth, MB", growth);
-      table.decimal(value.title() + ": memory growth, %", 100.0 * growth / before);
-      table.decimal(value.title() + ": duration, s", nanos / 1e9);
+    progress.println("one " + value.title());
+    long elements = Math.max(2, (long) (largeValueMegabytes * 1e6 / LargeValue.ELEMENT_BYTES));
+    value.fill(server.client(), elements);
+    ProcessFacts process = server.facts();
+    try (PlainClient client = new PlainClient(server.plainPort())) {
+      Writer writer = new Writer(client, value, elements);
+      try (PacedClients load = new PacedClients(List.of(writer), dataset.rate)) {
+        Time.sleep(warmSeconds);
+        process.resetResidentPeak();
+        long before = process.residentBytes();
+        writer.longestNanos.set(0);
+        double seconds = save(server.client());
+        Time.settle();
+        // Pages that copy-on-write duplicates for a fork do not increase the parent's RSS.
+        long copied = server.client().info("persistence", "rdb_last_cow_size");
+        long growth = process.residentPeakBytes() - before + copied;
+        load.requireNoFailure();
+        table.decimal(value.title() + ": longest wait, ms", writer.longestNanos.get() / 1e6);
+        table.megabytes(value.title() + ": memory growth, MB", growth);
+        table.decimal(value.title() + ": memory growth, %", 100.0 * growth / before);
+        table.decimal(value.title() + ": duration, s", seconds);
+      }
     }
   }
 
-  private static void latencies(Histogram undisturbed, Histogram during, Table table) {
-    for (double percentile : List.of(50.0, 99.0, 99.9, 100.0)) {
-      String name =
-          percentile == 100 ? "longest" : "p" + (percentile == 99.9 ? "99.9" : (int) percentile);
-      table.decimal(
-          name + " undisturbed, ms", undisturbed.getValueAtPercentile(percentile) / 1000.0);
-      table.decimal(
-          name + " during the snapshot, ms", during.getValueAtPercentile(percentile) / 1000.0);
+  /** Sends one write at a time to a large value, and records the longest wait for a reply. */
+  private static final class Writer implements PacedClients.Exchange {
+    final AtomicLong longestNanos = new AtomicLong();
+    private final SplittableRandom random = new SplittableRandom(20_26);
+    private final PlainClient client;
+    private final LargeValue value;
+    private final long elements;
+    private long writes;
+
+    Writer(PlainClient client, LargeValue value, long elements) {
+      this.client = client;
+      this.value = value;
+      this.elements = elements;
+    }
+
+    @Override
+    public void run() throws IOException {
+      String command = value.write(writes++, elements, random);
+      long sent = System.nanoTime();
+      client.run(command);
+      longestNanos.accumulateAndGet(System.nanoTime() - sent, Math::max);
     }
   }
 
-  /** Takes a snapshot; returns how long that took. */
-  @SuppressWarnings("BusyWait") // INFO can only be polled
-  private long save(PlainClient client) throws IOException, InterruptedException {
-    long savesBefore = client.info("persistence", "rdb_saves");
+  /** Takes a snapshot, and returns its duration in seconds. */
+  private double save(PlainClient client) throws IOException, InterruptedException {
+    long before = client.info("persistence", "rdb_saves");
     long start = System.nanoTime();
     client.call("BGSAVE");
-    while (true) {
-      Map<String, String> seen = client.info("persistence");
-      // rdb_saves increases when a snapshot starts, so also check that the snapshot has ended.
-      if (PlainClient.number(seen, "rdb_saves") > savesBefore
-          && PlainClient.number(seen, "rdb_bgsave_in_progress") == 0) {
-        if (!"ok".equals(seen.get("rdb_last_bgsave_status"))) {
-          throw new IOException("the snapshot failed");
-        }
-        return System.nanoTime() - start;
-      }
-      if (System.nanoTime() - start > Contest.nanos(saveSeconds)) {
-        throw new IOException("the snapshot did not finish within " + saveSeconds + " s");
-      }
-      Thread.sleep(POLL_MILLIS);
+    Time.await(
+        "the snapshot",
+        POLL_MILLIS,
+        saveSeconds,
+        () -> {
+          // rdb_saves increases when a snapshot starts, so also check that the snapshot has ended.
+          Saves saves = Saves.of(client.info("persistence"));
+          return saves.snapshots() > before && !saves.inProgress();
+        });
+    double seconds = (System.nanoTime() - start) / 1e9;
+    if (!"ok".equals(client.info("persistence").get("rdb_last_bgsave_status"))) {
+      throw new IOException("the snapshot failed");
     }
+    return seconds;
   }
 }

@@ -1,10 +1,11 @@
 package dev.millrace.bench.replication;
 
-import dev.millrace.bench.comparison.Table;
+import dev.millrace.bench.comparison.Figures;
+import dev.millrace.bench.comparison.Resources;
+import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.servers.Contender;
-import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
-import java.io.EOFException;
+import dev.millrace.bench.servers.Replica;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -12,19 +13,15 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
-import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -36,91 +33,71 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "transfer",
-    mixinStandardHelpOptions = true,
-    sortOptions = false,
-    showDefaultValues = true,
-    description =
-        "Compare reading a replication stream by PSYNC with a bare sendfile of its segment files.")
-final class StreamTransfer implements Callable<Integer> {
-  private static final int READ_BYTES = 1 << 20;
+    description = "Compare a PSYNC from disk with a bare sendfile of the segment files.")
+final class StreamTransfer extends ReplicationCommand {
+
   private static final int KEYS = 1000;
 
-  @Option(names = "--gigabytes", description = "Length of the stream.", defaultValue = "1")
-  private double gigabytes;
+  @Option(names = "--gigabytes", description = "Length of the stream.")
+  private double gigabytes = 1;
 
-  @Option(names = "--value-bytes", description = "Value size in bytes.", defaultValue = "1000")
-  private int valueBytes;
+  @Option(names = "--value-bytes", description = "Value size in bytes.")
+  private int valueBytes = 1000;
 
-  @Option(names = "--rounds", description = "Number of rounds after the first.", defaultValue = "7")
-  private int rounds;
+  @Option(names = "--rounds", description = "Number of rounds after the first.")
+  private int rounds = 7;
 
-  @Mixin private final Contest contest;
+  private final ByteBuffer buffer = ByteBuffer.allocateDirect(1 << 20);
 
-  StreamTransfer(Contender millrace) {
-    contest = new Contest(millrace);
+  StreamTransfer() {
+    super("millrace");
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    contest.requirePositive("--gigabytes", gigabytes);
-    contest.requirePositive("--value-bytes", valueBytes);
-    contest.requirePositive("--rounds", rounds);
-    // Keep the backlog small so that the stream is served from disk.
-    Contender contender =
-        contest.millrace().with("Millrace", Contest.directive("repl-backlog-size", "1mb"));
-    try (MeasuredServer server = contest.start(contender);
-        PlainClient client = new PlainClient(server.port())) {
-      long commands = Math.max(1, (long) (gigabytes * 1e9 / valueBytes));
-      contest.log("writing %,d values", commands);
-      String value = Contest.value(valueBytes);
-      client.fill(
-          commands,
-          i -> PlainClient.command("SET", String.format(Locale.ROOT, "key:%d", i % KEYS), value));
-      // With appendfsync always, the last reply guarantees that the whole stream is on disk.
-      client.fill(1, i -> PlainClient.command("CONFIG", "SET", "appendfsync", "always"));
-      client.fill(1, i -> PlainClient.command("SET", "last", value));
-      Map<String, String> replication = client.info("replication");
-      long bytes = PlainClient.number(replication, "master_repl_offset");
-      String replicationId = replication.getOrDefault("master_replid", "");
-      List<Path> segments = segments(server.directory());
+  protected void readOptions() {
+    requirePositive("--gigabytes", "--value-bytes", "--rounds");
+    requireServers(1);
+  }
 
-      bareSendfile(segments, bytes); // JVM warm-up
-      long first = psync(server, client, replicationId, bytes);
-      double[] ratios = new double[rounds];
-      long[] bareNanos = new long[rounds];
-      long[] psyncNanos = new long[rounds];
-      for (int i = 0; i < rounds; i++) {
-        bareNanos[i] = bareSendfile(segments, bytes);
-        psyncNanos[i] = psync(server, client, replicationId, bytes);
-        ratios[i] = (double) bareNanos[i] / psyncNanos[i];
-        contest.log(
-            "round %d of %d: bare sendfile %,.0f MB/s, PSYNC %,.0f MB/s",
-            i + 1,
-            rounds,
-            megabytesPerSecond(bytes, bareNanos[i]),
-            megabytesPerSecond(bytes, psyncNanos[i]));
-      }
-      Table table = new Table();
-      table.contender("MB/s");
-      table.decimal("bare sendfile", megabytesPerSecond(bytes, median(bareNanos)));
-      table.decimal("PSYNC", megabytesPerSecond(bytes, median(psyncNanos)));
-      table.decimal(
-          "first PSYNC, which verifies the segment checksums", megabytesPerSecond(bytes, first));
-      Arrays.sort(ratios);
-      contest.print(
-          table.markdown(
-              String.format(
-                  Locale.ROOT,
-                  "A stream of %,d bytes in %d segments, medians of %d rounds; PSYNC reaches %.2f of"
-                      + " a bare sendfile (%.2f to %.2f).",
-                  bytes,
-                  segments.size(),
-                  rounds,
-                  ratios[rounds / 2],
-                  ratios[0],
-                  ratios[rounds - 1])));
+  @Override
+  protected String report() {
+    return table.markdown("Medians and ranges of " + rounds + " rounds.");
+  }
+
+  @Override
+  protected void measure()
+      throws IOException,
+          InterruptedException { // Keep the backlog small so that the stream is served from disk.
+    inTurn(List.of(millrace().with(List.of("--repl-backlog-size", "1mb"))), this::measure);
+  }
+
+  private void measure(Contender contender, Resources resources)
+      throws IOException, InterruptedException {
+    RunningServer server = start(contender, BENCHMARK_SETTINGS, resources);
+    PlainClient client = server.client();
+    String value = ValueDraw.incompressible(valueBytes);
+    long commands = Math.max(1, (long) (gigabytes * 1e9 / valueBytes));
+    client.fill(commands, i -> PlainClient.command("SET", "key:" + i % KEYS, value));
+    // With appendfsync always, the last reply guarantees that the whole stream is on disk.
+    client.call("CONFIG SET appendfsync always");
+    client.run(PlainClient.command("SET", "last", value));
+    long bytes = Replica.masterOffset(client);
+    List<Path> segments = segments(server.process().directory());
+    bareSendfile(segments, bytes); // JVM warm-up
+    table.decimal("first PSYNC, which verifies the checksums, MB/s", psync(server, bytes));
+    List<Figures> runs = new ArrayList<>();
+    while (runs.size() < rounds) {
+      double bare = bareSendfile(segments, bytes);
+      double psync = psync(server, bytes);
+      runs.add(
+          new Figures()
+              .put("bare sendfile, MB/s", bare, 0)
+              .put("PSYNC, MB/s", psync, 0)
+              .put("ratio", psync / bare, 2));
     }
-    return 0;
+    runs.getFirst().titles().forEach(each -> table.put(each, Figures.medianAndRange(runs, each)));
+    table.megabytes("stream, MB", bytes);
+    table.count("segments", segments.size());
   }
 
   private static List<Path> segments(Path directory) throws IOException {
@@ -132,62 +109,32 @@ final class StreamTransfer implements Callable<Integer> {
     }
   }
 
-  /** Times a PSYNC of the whole stream, from the request to the last byte. */
-  private static long psync(
-      MeasuredServer server, PlainClient client, String replicationId, long bytes)
-      throws IOException {
-    long fullBefore = client.info("stats", "sync_full");
+  /** Returns the MB/s of a PSYNC of the whole stream, from connecting to the last byte. */
+  private double psync(RunningServer server, long bytes) throws IOException {
+    String id = server.client().info("replication").getOrDefault("master_replid", "");
     long start = System.nanoTime();
-    try (SocketChannel socket = connect(server.port())) {
-      String request = PlainClient.command("PSYNC", replicationId, "1");
-      socket.write(ByteBuffer.wrap(request.getBytes(StandardCharsets.US_ASCII)));
-      String reply = line(socket);
-      if (!reply.startsWith("+CONTINUE")) {
-        throw new IOException("unexpected reply to PSYNC: " + reply);
-      }
-      read(socket, bytes);
+    try (SocketChannel link = PartialResync.open(server.plainPort(), id, "plain")) {
+      PartialResync.discard(link, bytes, buffer);
+      return bytes * 1e3 / (System.nanoTime() - start);
     }
-    long nanos = System.nanoTime() - start;
-    if (client.info("stats", "sync_full") != fullBefore) {
-      throw new IOException("expected a partial resync, got a full sync");
-    }
-    return nanos;
   }
 
-  /**
-   * The baseline: sends the segment files with plain sendfile, without a server. Returns the time
-   * from connecting until the last byte arrives.
-   */
-  private static long bareSendfile(List<Path> segments, long bytes)
-      throws IOException, InterruptedException {
-    try (ServerSocketChannel listener = ServerSocketChannel.open()) {
+  /** The baseline: the same for the segment files and plain sendfile, without a server. */
+  private double bareSendfile(List<Path> segments, long bytes) throws IOException {
+    try (ExecutorService sender = Executors.newSingleThreadExecutor();
+        ServerSocketChannel listener = ServerSocketChannel.open()) {
       listener.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-      CompletableFuture<Void> sent = new CompletableFuture<>();
-      Thread sender =
-          Thread.ofPlatform()
-              .name("bare-sendfile")
-              .start(() -> {
-                try {
-                  send(listener, segments, bytes);
-                  sent.complete(null);
-                } catch (IOException | RuntimeException e) {
-                  sent.completeExceptionally(e);
-                }
-              });
+      // If sending fails, bytes are missing, so receiving fails too.
+      var _ = sender.submit(() -> send(listener, segments, bytes));
       long start = System.nanoTime();
-      long nanos;
-      try (SocketChannel socket =
-          connect(((InetSocketAddress) listener.getLocalAddress()).getPort())) {
-        read(socket, bytes);
-        nanos = System.nanoTime() - start;
+      try (SocketChannel link = SocketChannel.open(listener.getLocalAddress())) {
+        PartialResync.discard(link, bytes, buffer);
+        return bytes * 1e3 / (System.nanoTime() - start);
       }
-      sender.join();
-      sent.join();
-      return nanos;
     }
   }
 
-  private static void send(ServerSocketChannel listener, List<Path> segments, long bytes)
+  private static long send(ServerSocketChannel listener, List<Path> segments, long bytes)
       throws IOException {
     try (SocketChannel socket = listener.accept()) {
       long left = bytes;
@@ -201,44 +148,7 @@ final class StreamTransfer implements Callable<Integer> {
           left -= end;
         }
       }
+      return bytes - left;
     }
-  }
-
-  private static SocketChannel connect(int port) throws IOException {
-    return SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
-  }
-
-  private static String line(SocketChannel socket) throws IOException {
-    StringBuilder line = new StringBuilder();
-    ByteBuffer one = ByteBuffer.allocate(1);
-    while (line.isEmpty() || line.charAt(line.length() - 1) != '\n') {
-      if (socket.read(one.clear()) < 0) {
-        throw new EOFException("the server closed the connection");
-      }
-      line.append((char) one.get(0));
-    }
-    return line.toString().strip();
-  }
-
-  private static void read(SocketChannel socket, long bytes) throws IOException {
-    ByteBuffer buffer = ByteBuffer.allocateDirect(READ_BYTES);
-    for (long left = bytes; left > 0; ) {
-      buffer.clear().limit((int) Math.min(READ_BYTES, left));
-      int n = socket.read(buffer);
-      if (n < 0) {
-        throw new EOFException(left + " bytes are missing");
-      }
-      left -= n;
-    }
-  }
-
-  private static long median(long[] values) {
-    long[] sorted = values.clone();
-    Arrays.sort(sorted);
-    return sorted[sorted.length / 2];
-  }
-
-  private static double megabytesPerSecond(long bytes, long nanos) {
-    return bytes * 1e3 / nanos;
   }
 }

@@ -1,7 +1,7 @@
 package dev.millrace.bench.replication;
 
+import dev.millrace.bench.comparison.ChartFile;
 import dev.millrace.bench.comparison.Markdown;
-import dev.millrace.bench.comparison.Reports;
 import dev.millrace.bench.comparison.Resources;
 import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.load.ConstantRate;
@@ -19,13 +19,11 @@ import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.Replica;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -37,9 +35,6 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "sustained",
-    mixinStandardHelpOptions = true,
-    sortOptions = false,
-    showDefaultValues = true,
     description = "Compare write peaks as applications make them, with an AOF and a replica.")
 @SuppressWarnings("NullAway.Init") // readOptions() creates the results
 final class SustainedPeak extends ReplicaComparison {
@@ -81,18 +76,13 @@ final class SustainedPeak extends ReplicaComparison {
       description = "Rounds in which the first peer also runs with auto-aof-rewrite-min-size 1gb.")
   private int rareRounds;
 
-  @Option(names = "--chart", description = "Draw the rates of all loads in this SVG file.")
-  private @Nullable Path chart;
+  @Mixin private ChartFile chart;
 
   private PeakResults results;
 
   /** Connects a load's clients to a new master. */
   private interface Writers {
     Load connect(int port) throws IOException, InterruptedException;
-  }
-
-  SustainedPeak(Contender millrace) {
-    super(millrace);
   }
 
   @Override
@@ -103,12 +93,10 @@ final class SustainedPeak extends ReplicaComparison {
         "--rewrite-second must be between 0 and --seconds");
     if (calm.seconds() > 0) {
       require(
-          warmUpSeconds == 0
-              || !spec.commandLine().getParseResult().hasMatchedOption("--warmup-seconds"),
+          warmUpSeconds == 0 || !isGiven("--warmup-seconds"),
           "--calm-seconds replaces --warmup-seconds");
       warmUpSeconds = 0;
     }
-    Reports.requireDirectoryOf("--chart", chart);
     results = new PeakResults(lineup);
   }
 
@@ -120,6 +108,9 @@ final class SustainedPeak extends ReplicaComparison {
         case Application application -> measureApplication(load, application);
         case Overwrites overwrites -> measureOverwrites(load, overwrites);
       }
+    }
+    if (!results.comparedLoads().isEmpty()) {
+      chart.write(new PeakTables(results)::chart);
     }
   }
 
@@ -189,7 +180,7 @@ final class SustainedPeak extends ReplicaComparison {
     List<String> settings = new ArrayList<>(List.of("--appendonly", "yes"));
     settings.addAll(load.directives);
     try (Resources resources = new Resources()) {
-      RunningServer master = start(contender, settings, resources);
+      RunningServer master = startOnVolume(contender, settings, resources);
       MeasuredServer server = master.startEmpty();
       load.setUp(master.client());
       KeyDraw draw = KeyDraw.uniform(keys, new SplittableRandom(2));
@@ -220,12 +211,5 @@ final class SustainedPeak extends ReplicaComparison {
             valueBytes,
             PeakRun.STEAL_PERCENT_MAX)
         + new PeakTables(results).markdown();
-  }
-
-  @Override
-  protected void save(String markdown) throws IOException {
-    if (chart != null && !results.comparedLoads().isEmpty()) {
-      Files.writeString(chart, new PeakChart(results).svg());
-    }
   }
 }

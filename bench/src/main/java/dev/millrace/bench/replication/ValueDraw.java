@@ -24,6 +24,16 @@ final class ValueDraw {
     }
   }
 
+  /** Random letters, so that snapshots are about as large as the dataset, as is typical. */
+  static String incompressible(int bytes) {
+    SplittableRandom letters = new SplittableRandom(20_26);
+    StringBuilder text = new StringBuilder(bytes);
+    for (int i = 0; i < bytes; i++) {
+      text.append((char) ('0' + letters.nextInt(64)));
+    }
+    return text.toString();
+  }
+
   int below(int bound) {
     return random.nextInt(bound);
   }

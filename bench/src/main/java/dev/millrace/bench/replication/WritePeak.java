@@ -86,7 +86,7 @@ final class WritePeak implements AutoCloseable {
   WritePeak(int port, Load load) throws IOException {
     this.port = port;
     try (PlainClient client = new PlainClient(port)) {
-      client.call("SET read " + Contest.value(NumberedWrites.DIGITS));
+      client.call("SET read " + ValueDraw.incompressible(NumberedWrites.DIGITS));
     }
     double interval = 1e9 * load.writers() * NumberedWrites.PIPELINE / load.rate();
     for (int i = 0; i < load.writers(); i++) {

@@ -2,7 +2,6 @@ package dev.millrace.bench.servers;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,24 +34,11 @@ public record CCompiler(String program, String purpose, String packages) {
       }
     }
     command.addAll(options);
-    String advice = " (Debian: apt-get install " + packages + ")";
-    Process process;
     try {
-      process = new ProcessBuilder(command).redirectErrorStream(true).start();
+      Programs.output(new ProcessBuilder(command));
     } catch (IOException e) {
-      throw new IOException(
-          "a C compiler is required to "
-              + purpose
-              + ", and '"
-              + program
-              + "' cannot be run"
-              + advice,
-          e);
-    }
-    String messages = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    if (process.waitFor() != 0) {
-      throw new IOException(
-          "'" + program + "' cannot compile " + files.getFirst() + advice + ":\n" + messages);
+      String advice = " (Debian: apt-get install " + packages + "): ";
+      throw new IOException("a C compiler is required to " + purpose + advice + e.getMessage(), e);
     }
   }
 }

@@ -4,7 +4,6 @@ import dev.millrace.process.ServerProcess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /** Runs servers as cluster nodes. The first node owns all slots. */
 public final class ClusterNodes {
@@ -12,7 +11,7 @@ public final class ClusterNodes {
 
   private static final String ENABLED = "--cluster-enabled";
   private static final int POLL_MILLIS = 50;
-  private static final long READY_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
+  private static final int READY_SECONDS_MAX = 30;
   private static final int POLYNOMIAL = 0x1021;
 
   private ClusterNodes() {}
@@ -33,19 +32,15 @@ public final class ClusterNodes {
     if (!isNode(server)) {
       return;
     }
-    try (PlainClient client = new PlainClient(server.port())) {
-      client.call("CLUSTER ADDSLOTSRANGE 0 " + (SLOTS - 1));
-      await(server, "cluster_state:ok");
-    }
+    server.call("CLUSTER ADDSLOTSRANGE 0 " + (SLOTS - 1));
+    await(server, "cluster_state:ok");
   }
 
   /** Adds a second node with CLUSTER MEET and waits until the cluster is up on both. */
   public static void join(MeasuredServer server, MeasuredServer newNode)
       throws IOException, InterruptedException {
-    try (PlainClient client = new PlainClient(server.port())) {
-      String busPort = newNode.contender().ownDirectives().getLast();
-      client.call("CLUSTER MEET 127.0.0.1 " + newNode.port() + " " + busPort);
-    }
+    String busPort = newNode.contender().ownDirectives().getLast();
+    server.call("CLUSTER MEET 127.0.0.1 " + newNode.port() + " " + busPort);
     for (MeasuredServer node : List.of(server, newNode)) {
       await(node, "cluster_known_nodes:2");
       await(node, "cluster_state:ok");
@@ -55,15 +50,9 @@ public final class ClusterNodes {
   /** Waits until CLUSTER INFO contains the given text. */
   private static void await(MeasuredServer server, String wanted)
       throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + READY_NANOS_MAX;
-    try (PlainClient client = new PlainClient(server.port())) {
-      while (!client.call("CLUSTER INFO").contains(wanted)) {
-        if (System.nanoTime() > deadline) {
-          throw new IOException(server.name() + " did not reach " + wanted);
-        }
-        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-      }
-    }
+    String what = wanted + " on " + server.name();
+    Time.await(
+        what, POLL_MILLIS, READY_SECONDS_MAX, () -> server.call("CLUSTER INFO").contains(wanted));
   }
 
   /** The hash slot of a key that has no hash tag. */

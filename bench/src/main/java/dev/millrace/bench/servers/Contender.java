@@ -69,6 +69,15 @@ public record Contender(String title, List<String> program, List<String> ownDire
     return new Contender(otherTitle, program, all);
   }
 
+  public Contender with(List<String> directives) {
+    return with(title, directives);
+  }
+
+  /** Splits directives such as {@code --appendonly yes} into arguments. */
+  public static List<String> words(String directives) {
+    return List.of(directives.split(" ", -1));
+  }
+
   /**
    * Builds the command line that starts the server.
    *

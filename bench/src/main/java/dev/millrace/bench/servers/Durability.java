@@ -1,6 +1,5 @@
 package dev.millrace.bench.servers;
 
-import java.util.ArrayList;
 import java.util.List;
 
 /** The persistence settings of a benchmarked server. */
@@ -30,13 +29,8 @@ public enum Durability {
    * measurement's writes cannot slow down the next.
    */
   public List<String> directives() {
-    List<String> all = new ArrayList<>();
-    for (String directive : title.split(", ", -1)) {
-      String[] words = directive.split(" ", -1);
-      all.add("--" + words[0]);
-      all.add(words[1]);
-    }
-    all.addAll(List.of("--save", "", "--auto-aof-rewrite-percentage", "0"));
-    return all;
+    // The value of --save is empty.
+    return Contender.words(
+        "--" + title.replace(", ", " --") + " --save  --auto-aof-rewrite-percentage 0");
   }
 }

@@ -62,6 +62,13 @@ public final class MeasuredServer extends ServerProcess {
     return contender;
   }
 
+  /** Sends one inline command on a new connection. */
+  public String call(String command) throws IOException {
+    try (PlainClient client = new PlainClient(port())) {
+      return client.call(command);
+    }
+  }
+
   /** The data directory. */
   public Path directory() {
     return directory;

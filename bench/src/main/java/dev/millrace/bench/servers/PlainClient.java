@@ -6,6 +6,7 @@ import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.client.ReplyLimits;
 import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.client.Transport;
+import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -22,7 +23,7 @@ import java.util.function.LongFunction;
  *
  * <p>Owned by: one thread.
  */
-public final class PlainClient implements AutoCloseable {
+public final class PlainClient implements Closeable {
   private static final int BUFFER_BYTES = 1 << 16;
   private static final int TIMEOUT_MILLIS = 60_000;
   private static final int PIPELINE = 256;

@@ -1,13 +1,11 @@
 package dev.millrace.bench.servers;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /**
  * Reads a process's memory usage and CPU time, including that of exited threads, from {@code /proc}
@@ -31,15 +29,7 @@ public final class ProcessFacts {
   public ProcessFacts(long pid) throws IOException {
     this.pid = pid;
     this.directory = Path.of("/proc", Long.toString(pid));
-    this.ticksPerSecond = clockTicks();
-  }
-
-  private static long clockTicks() throws IOException {
-    Process getconf = new ProcessBuilder("getconf", "CLK_TCK").start();
-    try (var output = getconf.getInputStream()) {
-      String text = new String(output.readAllBytes(), StandardCharsets.US_ASCII);
-      return Long.parseLong(text.strip());
-    }
+    this.ticksPerSecond = Long.parseLong(Programs.output(new ProcessBuilder("getconf", "CLK_TCK")));
   }
 
   public long pid() {
@@ -72,20 +62,6 @@ public final class ProcessFacts {
               .reduce(Duration.ZERO, Duration::plus);
     } while (ended != endedChildrenMicros());
     return cpuMicros() + ended + TimeUnit.MICROSECONDS.convert(running);
-  }
-
-  /**
-   * Returns the CPU time of the named thread. This has a finer resolution than {@link #cpuMicros}.
-   */
-  public long threadCpuNanos(String name) throws IOException {
-    try (Stream<Path> threads = Files.list(directory.resolve("task"))) {
-      for (Path thread : threads.toList()) {
-        if (Files.readString(thread.resolve("comm")).strip().equals(name)) {
-          return Long.parseLong(Files.readString(thread.resolve("schedstat")).split(" ", -1)[0]);
-        }
-      }
-    }
-    throw new IOException("the server has no thread named " + name);
   }
 
   private long micros(int userField, int systemField) throws IOException {

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * The CPU time of each thread of a process at one moment, in nanoseconds, from the scheduler
@@ -47,10 +48,10 @@ public final class ThreadTimes {
     return name.contains(" CompilerThre");
   }
 
-  /** The nanoseconds that the JIT compiler's threads have used since they started. */
-  public long compilerNanos() {
+  /** The nanoseconds that the threads with such names have used since they started. */
+  public long nanos(Predicate<String> name) {
     return tasks.values().stream()
-        .filter(task -> isCompiler(task.name))
+        .filter(task -> name.test(task.name))
         .mapToLong(Task::nanos)
         .sum();
   }

@@ -2,7 +2,6 @@ package dev.millrace.bench.servers;
 
 import dev.millrace.process.ServerProcess;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,13 +11,17 @@ public final class TlsServers {
   private static final String PORT = "--tls-port";
   private static final String REPLICATION = "--tls-replication";
 
+  private static final String OPENSSL =
+      "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
+          + " -subj /CN=localhost -keyout server.key -out server.crt";
+
   private TlsServers() {}
 
   /** Gives each server a TLS port and a shared certificate generated with {@code openssl}. */
   public static List<Contender> of(List<Contender> servers)
       throws IOException, InterruptedException {
     Path directory = ServerProcess.newDirectory("millrace-bench-tls-");
-    makeCertificate(directory);
+    Programs.output(new ProcessBuilder(Contender.words(OPENSSL)).directory(directory.toFile()));
     List<Contender> all = new ArrayList<>();
     for (Contender server : servers) {
       List<String> directives =
@@ -31,7 +34,7 @@ public final class TlsServers {
               directory.resolve("server.key").toString(),
               "--tls-auth-clients",
               "no");
-      all.add(server.with(server.title(), directives));
+      all.add(server.with(directives));
     }
     return all;
   }
@@ -44,7 +47,6 @@ public final class TlsServers {
       throws IOException, InterruptedException {
     Contender secured = of(List.of(server)).getFirst();
     return secured.with(
-        server.title(),
         List.of(
             "--tls-auth-clients",
             "yes",
@@ -61,7 +63,7 @@ public final class TlsServers {
   /** The same program and settings, but with a TLS port of its own if it needs one. */
   public static Contender replicaOf(Contender master) {
     return replicatesByTls(master)
-        ? master.with(master.title(), List.of(PORT, Integer.toString(ServerProcess.freePort())))
+        ? master.with(List.of(PORT, Integer.toString(ServerProcess.freePort())))
         : master;
   }
 
@@ -72,20 +74,5 @@ public final class TlsServers {
 
   private static String value(Contender server, String directive) {
     return server.ownDirectives().get(server.ownDirectives().lastIndexOf(directive) + 1);
-  }
-
-  private static void makeCertificate(Path directory) throws IOException, InterruptedException {
-    String command =
-        "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
-            + " -subj /CN=localhost -keyout server.key -out server.crt";
-    Process openssl =
-        new ProcessBuilder(command.split(" ", -1))
-            .directory(directory.toFile())
-            .redirectErrorStream(true)
-            .start();
-    String output = new String(openssl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    if (openssl.waitFor() != 0) {
-      throw new IOException("openssl did not create a certificate: " + output);
-    }
   }
 }

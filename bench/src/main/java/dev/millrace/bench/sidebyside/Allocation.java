@@ -1,27 +1,23 @@
 package dev.millrace.bench.sidebyside;
 
+import static dev.millrace.bench.comparison.Markdown.format;
+
+import dev.millrace.bench.comparison.ComparisonCommand;
 import dev.millrace.bench.comparison.Markdown;
+import dev.millrace.bench.comparison.Resources;
+import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.load.ClosedLoop;
 import dev.millrace.bench.load.Form;
 import dev.millrace.bench.load.KeyDraw;
-import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.Durability;
-import dev.millrace.bench.servers.MeasuredServer;
+import dev.millrace.bench.servers.Programs;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -31,93 +27,75 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "bench/allocation",
-    mixinStandardHelpOptions = true,
-    sortOptions = false,
-    showDefaultValues = true,
     description = "Measure how much each command allocates on Millrace's Java heap.")
-@SuppressWarnings("NullAway.Init") // picocli initializes the option fields
-public final class Allocation implements Callable<Integer> {
+public final class Allocation extends ComparisonCommand {
   private static final int CONNECTIONS = 50;
   private static final int VALUE_BYTES = 64;
-  private static final long SEED = 2026;
+
   private static final double REPORTED_BYTES_MIN = 0.01;
   private static final Pattern THREAD =
       Pattern.compile("^\"([^\"]+)\".* allocated=([0-9.]+)([KMG]?)", Pattern.MULTILINE);
 
-  @Option(
-      names = "--tests",
-      split = ",",
-      description = "The workloads to run.",
-      defaultValue = "set,get")
-  private List<String> tests;
+  @Option(names = "--tests", split = ",", description = "The workloads to run.")
+  private List<String> tests = List.of("set", "get");
 
-  @Option(
-      names = "--pipelines",
-      split = ",",
-      description = "Pipeline depths.",
-      defaultValue = "1,16,64")
-  private List<Integer> pipelines;
+  @Option(names = "--pipelines", split = ",", description = "Pipeline depths.")
+  private List<Integer> pipelines = List.of(1, 16, 64);
 
   @Option(
       names = "--requests",
       description =
-          "Requests per workload at pipeline 1; up to eight times as many with deeper pipelines.",
-      defaultValue = "400000")
-  private long requests;
+          "Requests per workload at pipeline 1; up to eight times as many with deeper pipelines.")
+  private long requests = 400_000;
 
-  @Option(names = "--keys", description = "Number of distinct keys.", defaultValue = "100000")
-  private long keys;
+  @Option(names = "--keys", description = "Number of distinct keys.")
+  private long keys = 100_000;
 
-  private final PrintWriter progress = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
+  private final List<String> rows = new ArrayList<>();
 
-  /** Runs the measurement. */
-  public static void main(String[] arguments) {
-    System.exit(new CommandLine(new Allocation()).execute(arguments));
+  public Allocation() {
+    super("millrace");
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    StringBuilder table = new StringBuilder();
-    table.append(Markdown.head("workload | bytes per command | allocated by"));
-    KeyDraw draw = KeyDraw.uniform(keys, new SplittableRandom(SEED));
-    try (MeasuredServer server =
-        new MeasuredServer(Contender.millrace(), List.of(), Durability.EVERYSEC.directives())) {
-      for (String test : tests) {
+  protected void readOptions() {
+    requireServers(1);
+    tests.forEach(Form::named);
+  }
+
+  @Override
+  protected void measure() throws IOException, InterruptedException {
+    KeyDraw draw = KeyDraw.uniform(keys);
+    try (Resources resources = new Resources()) {
+      RunningServer server =
+          start(lineup.all().getFirst(), Durability.EVERYSEC.directives(), resources);
+      for (Form form : tests.stream().map(Form::named).toList()) {
         for (int pipeline : pipelines) {
-          Form form = Form.named(test);
-          String title = form + ", pipeline " + pipeline;
-          progress.println(title);
           ClosedLoop load =
-              new ClosedLoop(server.port(), CONNECTIONS, pipeline, form, VALUE_BYTES, draw);
+              new ClosedLoop(server.plainPort(), CONNECTIONS, pipeline, form, VALUE_BYTES, draw);
           long commands = RoundOptions.scaled(requests, pipeline);
           // The first run is JIT warm-up.
           load.run(commands);
           Map<String, Long> before = allocatedBytes(server);
           load.run(commands);
-          table.append(row(title, before, allocatedBytes(server), commands));
+          rows.add(
+              form + ", pipeline " + pipeline + cells(before, allocatedBytes(server), commands));
+          progress.println(rows.getLast());
         }
       }
     }
-    System.out.print(table);
-    return 0;
+  }
+
+  @Override
+  protected String report() {
+    return Markdown.table("Java heap", "workload | bytes per command | allocated by", rows);
   }
 
   /** Total bytes allocated by each live thread, to kilobyte precision. */
-  private static Map<String, Long> allocatedBytes(MeasuredServer server)
-      throws IOException, InterruptedException {
-    Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
-    Process process =
-        new ProcessBuilder(
-                jcmd.toString(), Long.toString(server.facts().pid()), "Thread.print", "-e")
-            .redirectErrorStream(true)
-            .start();
-    String dump;
-    try (var output = process.getInputStream()) {
-      dump = new String(output.readAllBytes(), StandardCharsets.UTF_8);
-    }
-    if (process.waitFor() != 0) {
-      throw new IOException(jcmd + " failed: " + dump);
-    }
+  private static Map<String, Long> allocatedBytes(RunningServer server) throws IOException {
+    String jcmd = System.getProperty("java.home") + "/bin/jcmd";
+    String pid = Long.toString(server.facts().pid());
+    String dump = Programs.output(new ProcessBuilder(jcmd, pid, "Thread.print", "-e"));
     Map<String, Long> found = new TreeMap<>();
     Matcher thread = THREAD.matcher(dump);
     while (thread.find()) {
@@ -128,24 +106,11 @@ public final class Allocation implements Callable<Integer> {
     return found;
   }
 
-  private static String row(
-      String title, Map<String, Long> before, Map<String, Long> after, long commands) {
-    record Share(String thread, double bytes) {}
-    List<Share> shares = new ArrayList<>();
-    double sum = 0;
-    for (Map.Entry<String, Long> thread : after.entrySet()) {
-      long grown = thread.getValue() - before.getOrDefault(thread.getKey(), 0L);
-      shares.add(new Share(thread.getKey(), (double) grown / commands));
-      sum += (double) grown / commands;
-    }
-    shares.removeIf(share -> share.bytes < REPORTED_BYTES_MIN);
-    shares.sort(Comparator.comparingDouble(Share::bytes).reversed());
-    StringBuilder byThread = new StringBuilder();
-    for (Share share : shares) {
-      byThread
-          .append(byThread.isEmpty() ? "" : ", ")
-          .append(String.format(Locale.ROOT, "%s %.2f", share.thread, share.bytes));
-    }
-    return Markdown.row("%s | %.2f | %s", title, sum, byThread);
+  private static String cells(Map<String, Long> before, Map<String, Long> after, long commands) {
+    Map<String, Double> bytes = new TreeMap<>();
+    after.forEach((name, total) ->
+        bytes.put(name, (double) (total - before.getOrDefault(name, 0L)) / commands));
+    double sum = bytes.values().stream().mapToDouble(Double::doubleValue).sum();
+    return format(" | %.2f | %s", sum, Markdown.largestFirst(bytes, REPORTED_BYTES_MIN));
   }
 }

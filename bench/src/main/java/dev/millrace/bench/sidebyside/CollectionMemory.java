@@ -1,19 +1,18 @@
 package dev.millrace.bench.sidebyside;
 
+import static dev.millrace.bench.comparison.Markdown.format;
+
+import dev.millrace.bench.comparison.ComparisonCommand;
 import dev.millrace.bench.comparison.Markdown;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.PlainClient;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.concurrent.Callable;
-import java.util.function.LongFunction;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -22,103 +21,53 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "bench/memory",
-    mixinStandardHelpOptions = true,
-    sortOptions = false,
-    showDefaultValues = true,
     description = "Measure the memory use of collections in Millrace and in Redis.")
-@SuppressWarnings("NullAway.Init") // picocli initializes the option fields
-public final class CollectionMemory implements Callable<Integer> {
+public final class CollectionMemory extends ComparisonCommand {
   /** The datasets to measure. Keys are 14 bytes long, and members resemble redis-benchmark's. */
   private enum Kind {
-    HASHES("hash of 5 fields", false) {
-      @Override
-      String command(long i) {
-        String[] arguments = new String[12];
-        arguments[0] = "HSET";
-        arguments[1] = key(i);
-        for (int field = 0; field < 5; field++) {
-          arguments[2 + 2 * field] = "field" + field;
-          arguments[3 + 2 * field] = "value:" + (i + field);
-        }
-        return PlainClient.command(arguments);
-      }
-    },
-    SETS("set of 10 integers", false) {
-      @Override
-      String command(long i) {
-        return ten("SADD", i, member -> Long.toString(i + 1000 * member));
-      }
-    },
-    SORTED_SETS("sorted set of 10 members", false) {
-      @Override
-      String command(long i) {
-        String[] arguments = new String[22];
-        arguments[0] = "ZADD";
-        arguments[1] = key(i);
-        for (int member = 0; member < 10; member++) {
-          arguments[2 + 2 * member] = Long.toString(i + member);
-          arguments[3 + 2 * member] = "member:" + member;
-        }
-        return PlainClient.command(arguments);
-      }
-    },
-    LISTS("list of 10 items", false) {
-      @Override
-      String command(long i) {
-        return ten("RPUSH", i, item -> "item:" + (i + item));
-      }
-    },
-    HASH_MEMBERS("field of one large hash", true) {
-      @Override
-      String command(long i) {
-        return PlainClient.command("HSET", "large", "field:" + i, "value:" + i);
-      }
-    },
-    SORTED_SET_MEMBERS("member of one large sorted set", true) {
-      @Override
-      String command(long i) {
-        // Scatter the scores so that sort order differs from insertion order.
-        long score = (i * 0x9E3779B97F4A7C15L) >>> 24;
-        return PlainClient.command("ZADD", "large", Long.toString(score), "member:" + i);
-      }
-    };
+    HASHES("hash of 5 fields"),
+    SETS("set of 10 integers"),
+    SORTED_SETS("sorted set of 10 members"),
+    LISTS("list of 10 items"),
+    HASH_MEMBERS("field of one large hash"),
+    SORTED_SET_MEMBERS("member of one large sorted set");
 
     final String title;
-    final boolean inOneKey;
 
-    Kind(String title, boolean inOneKey) {
+    Kind(String title) {
       this.title = title;
-      this.inOneKey = inOneKey;
     }
 
-    abstract String command(long i);
-
-    private static String key(long i) {
-      return String.format(Locale.ROOT, "key:%010d", i);
+    boolean isInOneKey() {
+      return this == HASH_MEMBERS || this == SORTED_SET_MEMBERS;
     }
 
-    private static String ten(String name, long i, LongFunction<String> member) {
-      String[] arguments = new String[12];
-      arguments[0] = name;
-      arguments[1] = key(i);
-      for (int each = 0; each < 10; each++) {
-        arguments[2 + each] = member.apply(each);
-      }
-      return PlainClient.command(arguments);
+    String command(long i) {
+      String words =
+          switch (this) {
+            case HASHES -> small("HSET", i, 5, n -> "field" + n + " value:" + (i + n));
+            case SETS -> small("SADD", i, 10, n -> Long.toString(i + 1000L * n));
+            case SORTED_SETS -> small("ZADD", i, 10, n -> (i + n) + " member:" + n);
+            case LISTS -> small("RPUSH", i, 10, n -> "item:" + (i + n));
+            case HASH_MEMBERS -> "HSET large field:" + i + " value:" + i;
+            // Scatter the scores so that sort order differs from insertion order.
+            case SORTED_SET_MEMBERS ->
+                "ZADD large " + ((i * 0x9E3779B97F4A7C15L) >>> 24) + " member:" + i;
+          };
+      return PlainClient.command(words.split(" ", -1));
+    }
+
+    private static String small(String command, long key, int size, IntFunction<String> member) {
+      Stream<String> members = IntStream.range(0, size).mapToObj(member);
+      return format("%s key:%010d ", command, key) + members.collect(Collectors.joining(" "));
     }
   }
 
-  @Option(
-      names = "--collections",
-      description = "Number of small collections of each kind.",
-      defaultValue = "1000000")
-  private long collections;
+  @Option(names = "--collections", description = "Number of small collections of each kind.")
+  private long collections = 1_000_000;
 
-  @Option(
-      names = "--members",
-      description = "Number of members in each large collection.",
-      defaultValue = "5000000")
-  private long members;
+  @Option(names = "--members", description = "Number of members in each large collection.")
+  private long members = 5_000_000;
 
   @Option(
       names = "--kinds",
@@ -126,59 +75,49 @@ public final class CollectionMemory implements Callable<Integer> {
       description = "Kinds to measure: ${COMPLETION-CANDIDATES} (default: all).")
   private List<Kind> kinds = List.of(Kind.values());
 
-  @Option(
-      names = "--redis-server",
-      description = "The redis-server to compare with.",
-      defaultValue = "redis-server")
-  private Path redisServer;
+  private final List<String> rows = new ArrayList<>();
 
-  @Option(names = "--out", description = "Also write the table to this file.")
-  private @Nullable Path out;
-
-  private final PrintWriter progress = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
-
-  /** Runs the comparison. */
-  public static void main(String[] arguments) {
-    System.exit(new CommandLine(new CollectionMemory()).execute(arguments));
+  public CollectionMemory() {
+    super("millrace", "redis7");
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    StringBuilder table = new StringBuilder();
-    table.append(
-        String.format(
-            Locale.ROOT,
-            "%,d small collections, %,d members per large one; bytes per collection or member.%n%n",
-            collections,
-            members));
-    table.append(
-        Markdown.head("| Redis | Millrace | ratio | Redis, resident | Millrace, resident | ratio"));
+  protected void readOptions() {
+    requireServers(2);
+  }
+
+  @Override
+  protected void measure() throws IOException, InterruptedException {
     for (Kind kind : kinds) {
-      MemoryPerKey theirs = measure(Contender.redis("Redis", redisServer.toString()), kind);
-      MemoryPerKey ours = measure(Contender.millrace(), kind);
-      table.append(row(kind, theirs, ours));
+      rows.add(
+          row(kind, measure(lineup.all().getLast(), kind), measure(lineup.all().getFirst(), kind)));
     }
-    System.out.print(table);
-    if (out != null) {
-      Files.writeString(out, table);
-    }
-    return 0;
+  }
+
+  @Override
+  protected String report() {
+    String title = "Bytes per collection of %,d small ones, or per member of %,d";
+    String head = "| %s | %s | ratio | %1$s, resident | %2$s, resident | ratio";
+    return Markdown.table(
+        format(title, collections, members),
+        format(head, lineup.all().getLast().title(), lineup.all().getFirst().title()),
+        rows);
   }
 
   private MemoryPerKey measure(Contender contender, Kind kind)
       throws IOException, InterruptedException {
-    progress.printf("%s: %s%n", kind.title, contender.title());
-    long count = kind.inOneKey ? members : collections;
+    progress.println(kind.title + ": " + contender.title());
+    long count = kind.isInOneKey() ? members : collections;
     return MemoryPerKey.measure(
         contender,
         List.of(),
-        kind.inOneKey ? 1 : collections,
+        kind.isInOneKey() ? 1 : collections,
         count,
         client -> client.fill(count, kind::command));
   }
 
   private static String row(Kind kind, MemoryPerKey redis, MemoryPerKey ours) {
-    return Markdown.row(
+    return format(
         "%s | %.1f | %.1f | %.2f | %.1f | %.1f | %.2f",
         kind.title,
         redis.allocatedBytes(),

@@ -1,14 +1,17 @@
 package dev.millrace.bench.sidebyside;
 
+import static dev.millrace.bench.comparison.Markdown.format;
+
 import dev.millrace.bench.comparison.Markdown;
+import dev.millrace.bench.comparison.Progress;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
+import dev.millrace.bench.servers.ThreadTimes;
 import java.io.IOException;
-import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -79,18 +82,18 @@ final class JsonSizes {
   private JsonSizes() {}
 
   /**
-   * Runs all commands once to warm up the JIT compiler, then {@code rounds} more times, and prints
-   * the medians.
+   * Runs all commands once to warm up the JIT compiler, then {@code rounds} more times, and returns
+   * a table of the medians.
    */
-  static void measure(int rounds, PrintWriter progress) throws IOException, InterruptedException {
+  static String measure(Contender millrace, int rounds, Progress progress)
+      throws IOException, InterruptedException {
     List<String> noSnapshots = List.of("--auto-aof-rewrite-percentage", "0", "--save", "");
     long[][][] onMaster = new long[COMMANDS.size()][BYTES.length][rounds + 1];
     long[][][] onReplica = new long[COMMANDS.size()][BYTES.length][rounds + 1];
-    try (MeasuredServer master = new MeasuredServer(Contender.millrace(), List.of(), noSnapshots);
-        MeasuredServer replica = new MeasuredServer(Contender.millrace(), List.of(), noSnapshots);
-        PlainClient client = new PlainClient(master.port());
-        PlainClient replicaClient = new PlainClient(replica.port())) {
-      replicaClient.call("REPLICAOF 127.0.0.1 " + master.port());
+    try (MeasuredServer master = new MeasuredServer(millrace, List.of(), noSnapshots);
+        MeasuredServer replica = new MeasuredServer(millrace, List.of(), noSnapshots);
+        PlainClient client = new PlainClient(master.port())) {
+      replica.call("REPLICAOF 127.0.0.1 " + master.port());
       for (int bytes : BYTES) {
         replicated(client, encode("SET original" + bytes + " $ DOCUMENT", bytes));
       }
@@ -101,24 +104,27 @@ final class JsonSizes {
             String command = encode(COMMANDS.get(test), BYTES[size]);
             replicated(
                 client, PlainClient.command("COPY", "original" + BYTES[size], "k", "REPLACE"));
-            long masterBefore = master.facts().threadCpuNanos("executor");
-            long replicaBefore = replica.facts().threadCpuNanos("executor");
+            long masterBefore = executorNanos(master);
+            long replicaBefore = executorNanos(replica);
             replicated(client, command);
-            onMaster[test][size][round] = master.facts().threadCpuNanos("executor") - masterBefore;
-            onReplica[test][size][round] =
-                replica.facts().threadCpuNanos("executor") - replicaBefore;
+            onMaster[test][size][round] = executorNanos(master) - masterBefore;
+            onReplica[test][size][round] = executorNanos(replica) - replicaBefore;
           }
         }
       }
     }
-    System.out.print(
-        Markdown.head(
-            "command | master: ms at 100 KB, 1 MB, 10 MB | growth | replica: ms | growth"));
+    List<String> rows = new ArrayList<>();
     for (int test = 0; test < COMMANDS.size(); test++) {
-      System.out.print(
-          Markdown.row(
+      rows.add(
+          format(
               "`%s` | %s | %s", COMMANDS.get(test), cells(onMaster[test]), cells(onReplica[test])));
     }
+    String head = "command | master: ms at 100 KB, 1 MB, 10 MB | growth | replica: ms | growth";
+    return Markdown.table("The executor's CPU time", head, rows);
+  }
+
+  private static long executorNanos(MeasuredServer server) throws IOException {
+    return new ThreadTimes(server.facts().pid()).nanos("executor"::equals);
   }
 
   private static void replicated(PlainClient client, String command) throws IOException {
@@ -134,14 +140,9 @@ final class JsonSizes {
             .toArray();
     return millis[2] < IDLE_MILLIS
         ? " | "
-        : String.format(
-            Locale.ROOT,
+        : format(
             "%.1f, %.1f, %.1f | %.1f, %.1f",
-            millis[0],
-            millis[1],
-            millis[2],
-            millis[1] / millis[0],
-            millis[2] / millis[1]);
+            millis[0], millis[1], millis[2], millis[1] / millis[0], millis[2] / millis[1]);
   }
 
   private static String encode(String template, int bytes) {

@@ -1,5 +1,7 @@
 package dev.millrace.bench.sidebyside;
 
+import static dev.millrace.bench.comparison.Markdown.format;
+
 import dev.millrace.bench.load.Load;
 import dev.millrace.bench.load.Run;
 import dev.millrace.bench.load.Traffic;
@@ -8,7 +10,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -39,8 +40,7 @@ final class RedisBenchmarkLoad implements Load {
   RedisBenchmarkLoad(String program, int port, Workload workload, int keys) throws IOException {
     traffic = workload.traffic();
     String options =
-        String.format(
-            Locale.ROOT,
+        format(
             "-h 127.0.0.1 -p %d -c %d -d %d -r %d -P %d -t %s --csv%s",
             port,
             traffic.clients(),

@@ -6,14 +6,15 @@ import static dev.millrace.bench.comparison.Markdown.table;
 import dev.millrace.bench.comparison.Comparison;
 import dev.millrace.bench.comparison.Figure;
 import dev.millrace.bench.comparison.Lineup;
+import dev.millrace.bench.comparison.Markdown;
 import dev.millrace.bench.comparison.Quartiles;
 import dev.millrace.bench.comparison.Sample;
 import dev.millrace.bench.load.Measured;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 
 /**
@@ -25,7 +26,6 @@ final class Report {
   private record AtRate(String workload, double perSecond, String contender) {}
 
   private static final List<Figure> FIGURES = List.of(Figure.THROUGHPUT, Figure.CPU_TIME);
-  private static final double LISTED_THREAD_SHARE_MIN = 0.02;
 
   private final Lineup lineup;
   private final Map<String, Comparison> comparisons = new LinkedHashMap<>();
@@ -90,27 +90,23 @@ final class Report {
   }
 
   private String ratiosToBestPeer() {
-    StringBuilder head = new StringBuilder("workload | best peer: requests/s | µs");
-    lineup
-        .ratedTitles()
-        .forEach(title -> head.append(" | ").append(title).append(": requests/s | CPU"));
+    List<String> rated = lineup.ratedTitles();
     List<String> rows = new ArrayList<>();
     for (Comparison row : comparisons()) {
-      StringBuilder text =
-          new StringBuilder(
-              format(
-                  "%s | %,.0f | %.2f",
-                  row.title(),
-                  row.median(row.bestPeer(Figure.THROUGHPUT), Sample::requestsPerSecond),
-                  row.median(row.bestPeer(Figure.CPU_TIME), Sample::cpuMicros)));
-      for (String contender : lineup.ratedTitles()) {
-        for (Figure figure : FIGURES) {
-          text.append(" | ").append(row.ratioToBestPeer(contender, figure).markdown());
-        }
-      }
-      rows.add(text.toString());
+      double rate = row.median(row.bestPeer(Figure.THROUGHPUT), Sample::requestsPerSecond);
+      double micros = row.median(row.bestPeer(Figure.CPU_TIME), Sample::cpuMicros);
+      rows.add(
+          format("%s | %,.0f | %.2f", row.title(), rate, micros)
+              + ratios(rated, row::ratioToBestPeer));
     }
-    return table("Ratios to the best peer", head.toString(), rows);
+    String head = Markdown.cells(rated, title -> title + ": requests/s | CPU");
+    return table("Ratios to the best peer", "workload | best peer: requests/s | µs" + head, rows);
+  }
+
+  private static String ratios(List<String> servers, BiFunction<String, Figure, Quartiles> ratio) {
+    return servers.stream()
+        .map(server -> Markdown.cells(FIGURES, figure -> ratio.apply(server, figure).markdown()))
+        .collect(Collectors.joining());
   }
 
   private String ratiosToOthers() {
@@ -119,19 +115,13 @@ final class Report {
     }
     String ours = lineup.ours().getFirst().title();
     List<String> others = Lineup.titles(lineup.others());
-    StringBuilder head = new StringBuilder("workload");
-    others.forEach(title -> head.append(" | to ").append(title).append(": requests/s | CPU"));
     List<String> rows = new ArrayList<>();
     for (Comparison row : comparisons()) {
-      StringBuilder text = new StringBuilder(row.title());
-      for (String other : others) {
-        for (Figure figure : FIGURES) {
-          text.append(" | ").append(row.ratio(ours, other, figure).markdown());
-        }
-      }
-      rows.add(text.toString());
+      rows.add(row.title() + ratios(others, (other, figure) -> row.ratio(ours, other, figure)));
     }
-    return table("Ratios of " + ours + " to the other contenders", head.toString(), rows);
+    String head =
+        "workload" + Markdown.cells(others, title -> "to " + title + ": requests/s | CPU");
+    return table("Ratios of " + ours + " to the other contenders", head, rows);
   }
 
   private String details() {
@@ -160,23 +150,9 @@ final class Report {
         rows);
   }
 
-  /**
-   * Lists the busiest threads by mean CPU time. A median would hide a thread that is active in only
-   * a few samples.
-   */
+  /** In microseconds per request. */
   private static String busiestThreads(Comparison row, String contender) {
-    Map<String, Double> micros = new LinkedHashMap<>();
-    for (Sample sample : row.samples(contender)) {
-      for (String thread : sample.threadNanos().keySet()) {
-        micros.merge(thread, sample.threadMicros(thread) / row.rounds(), Double::sum);
-      }
-    }
-    double least = LISTED_THREAD_SHARE_MIN * row.median(contender, Sample::cpuMicros);
-    return micros.entrySet().stream()
-        .filter(thread -> thread.getValue() >= least)
-        .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
-        .map(thread -> format("%s %.2f", thread.getKey(), thread.getValue()))
-        .collect(Collectors.joining(", "));
+    return row.busiestThreads(contender, sample -> 1e3 * sample.run().requests());
   }
 
   private String latency() {

@@ -1,5 +1,6 @@
 package dev.millrace.bench.sidebyside;
 
+import static dev.millrace.bench.comparison.ComparisonCommand.require;
 import static java.util.Objects.requireNonNullElse;
 
 import java.util.concurrent.TimeUnit;
@@ -70,18 +71,12 @@ final class RoundOptions {
 
   /** Throws {@link IllegalArgumentException} if the options are invalid. */
   void validate() {
-    requirePositive("--rounds", requireNonNullElse(rounds, ROUNDS));
-    requirePositive("--round-millis", roundMillis);
-    requirePositive("--requests", requireNonNullElse(requests, 1L));
-    if (starts < 1 || starts > requireNonNullElse(rounds, ROUNDS / 2)) {
-      throw new IllegalArgumentException("--starts must be between 1 and --rounds");
-    }
-  }
-
-  private static void requirePositive(String option, long value) {
-    if (value < 1) {
-      throw new IllegalArgumentException(option + " must be at least 1");
-    }
+    require(requireNonNullElse(rounds, ROUNDS) >= 1, "--rounds must be at least 1");
+    require(roundMillis >= 1, "--round-millis must be at least 1");
+    require(requireNonNullElse(requests, 1L) >= 1, "--requests must be at least 1");
+    require(
+        starts >= 1 && starts <= requireNonNullElse(rounds, ROUNDS / 2),
+        "--starts must be between 1 and --rounds");
   }
 
   /**

@@ -1,11 +1,13 @@
 package dev.millrace.bench.sidebyside;
 
+import static dev.millrace.bench.comparison.Markdown.format;
+
+import dev.millrace.bench.comparison.BarChart;
+import dev.millrace.bench.comparison.ChartFile;
 import dev.millrace.bench.comparison.Comparison;
 import dev.millrace.bench.comparison.ComparisonCommand;
 import dev.millrace.bench.comparison.Lineup;
-import dev.millrace.bench.comparison.LineupOptions;
 import dev.millrace.bench.comparison.MachineOptions;
-import dev.millrace.bench.comparison.RatioChart;
 import dev.millrace.bench.comparison.Resources;
 import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.comparison.Sample;
@@ -20,18 +22,12 @@ import dev.millrace.bench.servers.Durability;
 import dev.millrace.bench.servers.TlsServers;
 import dev.millrace.bench.sidebyside.Workload.Generator;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.SplittableRandom;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -42,9 +38,6 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "bench/side-by-side",
-    mixinStandardHelpOptions = true,
-    sortOptions = false,
-    showDefaultValues = true,
     description = "Compare Millrace with Redis and Valkey in many short rounds.")
 @SuppressWarnings("NullAway.Init") // picocli and readOptions() initialize the fields
 public final class SideBySide extends ComparisonCommand {
@@ -74,48 +67,20 @@ public final class SideBySide extends ComparisonCommand {
   @Option(names = "--redis-benchmark", description = "The executable of redis-benchmark.")
   private String redisBenchmark = "redis-benchmark";
 
-  @Option(names = "--out", description = "Also write the tables to this file.")
-  private @Nullable Path out;
-
-  @Option(names = "--chart", description = "Draw the ratios to the best peer in this SVG file.")
-  private @Nullable Path chart;
+  @Mixin private ChartFile chart;
 
   private final Set<String> generators = new LinkedHashSet<>();
   private List<Workload> workloads;
   private Report report;
   private SplittableRandom order;
 
-  private SideBySide(Contender checkout) {
-    super(checkout, LineupOptions.ALL);
-  }
-
-  /** Runs the comparison. */
-  public static void main(String[] arguments) throws IOException {
-    System.exit(
-        commandLine(Contender.millrace())
-            .setOut(new PrintWriter(System.out, true, StandardCharsets.UTF_8))
-            .execute(arguments));
-  }
-
-  static CommandLine commandLine(Contender checkout) {
-    return new CommandLine(new SideBySide(checkout)).setCaseInsensitiveEnumValuesAllowed(true);
+  public SideBySide() {
+    super("millrace", "epoll", "redis7", "redis8", "valkey9");
   }
 
   @Override
   protected String report() {
     return report.markdown(settings());
-  }
-
-  @Override
-  protected void save(String markdown) throws IOException {
-    if (out != null) {
-      Files.writeString(out, markdown);
-    }
-    if (chart != null) {
-      List<String> drawn =
-          lineup.ours().isEmpty() ? lineup.ratedTitles() : Lineup.titles(lineup.ours());
-      Files.writeString(chart, RatioChart.svg(report.comparisons(), drawn, "request"));
-    }
   }
 
   @Override
@@ -136,6 +101,9 @@ public final class SideBySide extends ComparisonCommand {
         startAndCompare(start, contenders, generator);
       }
     }
+    List<String> drawn =
+        lineup.ours().isEmpty() ? lineup.ratedTitles() : Lineup.titles(lineup.ours());
+    chart.write(() -> BarChart.svg(report.comparisons(), drawn, "request"));
     if (memoryKeys > 0) {
       for (Contender contender : lineup.all()) {
         progress.println("memory per key: " + contender.title());
@@ -253,8 +221,7 @@ public final class SideBySide extends ComparisonCommand {
   }
 
   private String settings() {
-    return String.format(
-        Locale.ROOT,
+    return format(
         """
         Each ratio is the median of the rounds' ratios, with its quartiles. Higher is better for \
         requests/s, lower for the server's CPU time per request (µs).

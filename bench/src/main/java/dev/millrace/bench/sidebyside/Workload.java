@@ -1,5 +1,7 @@
 package dev.millrace.bench.sidebyside;
 
+import static dev.millrace.bench.comparison.Markdown.format;
+
 import dev.millrace.bench.load.Form;
 import dev.millrace.bench.load.Traffic;
 import dev.millrace.bench.load.Traffic.Security;
@@ -113,7 +115,7 @@ record Workload(Traffic traffic, Generator generator) {
     if (traffic.security() == Security.HANDSHAKES) {
       title.append(", a TLS handshake each");
     } else {
-      title.append(String.format(Locale.ROOT, ", %,d client", traffic.clients()));
+      title.append(format(", %,d client", traffic.clients()));
       title.append(traffic.clients() == 1 ? "" : "s").append(usesTls() ? ", TLS" : "");
     }
     if (traffic.pipeline() > 1) {

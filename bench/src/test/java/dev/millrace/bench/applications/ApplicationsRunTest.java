@@ -2,14 +2,12 @@ package dev.millrace.bench.applications;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.bench.ScriptRun;
 import dev.millrace.bench.comparison.Comparison;
 import dev.millrace.bench.comparison.Lineup;
 import dev.millrace.bench.comparison.Sample;
 import dev.millrace.bench.load.Run;
 import dev.millrace.bench.servers.Contender;
-import dev.millrace.engine.testing.LiveServer;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
@@ -19,26 +17,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import picocli.CommandLine;
-import picocli.CommandLine.ExitCode;
 
 /** Tests the options and the report, and runs the benchmark at minimal size. */
 class ApplicationsRunTest {
   private static final String SHORT =
       "--rounds 1 --seconds 0.2 --warmup-seconds 0.1 --replica-warmup-seconds 0 ";
 
-  private final StringWriter tables = new StringWriter();
-  private final StringWriter progress = new StringWriter();
-
-  private int run(Contender millrace, String arguments) {
-    return new CommandLine(new ApplicationsRun(millrace))
-        .setOut(new PrintWriter(tables))
-        .setErr(new PrintWriter(progress))
-        .execute(arguments.split(" ", -1));
-  }
-
-  private static Contender millrace(String... directives) {
-    return new Contender("Millrace", LiveServer.program(), List.of(directives));
+  private static ScriptRun run(String arguments) {
+    return ScriptRun.of("applications " + arguments);
   }
 
   private static Contender neverStarted(String title) {
@@ -80,7 +66,7 @@ class ApplicationsRunTest {
             "replica |  |  |  | **1.00** |",
             "Resident memory",
             "| B+ | 90 | 9 | 8 |");
-    assertThat(report.chart()).contains(">B+<", ">9.00<", "CPU time per operation");
+    assertThat(report.chart()).contains(">B+<", ": 9.00<", "CPU time per operation");
   }
 
   @ParameterizedTest
@@ -93,8 +79,7 @@ class ApplicationsRunTest {
     "--contenders millrace, at least two servers"
   })
   void shouldRejectInvalidOptions(String arguments, String message) {
-    assertThat(run(neverStarted("Millrace"), arguments)).isEqualTo(ExitCode.USAGE);
-    assertThat(progress.toString()).contains(message);
+    run(arguments).assertRejected(message);
   }
 
   @Test
@@ -104,14 +89,11 @@ class ApplicationsRunTest {
     Path out = directory.resolve("report.md");
     Path chart = directory.resolve("chart.svg");
 
-    assertThat(run(millrace(), SHORT + "--out " + out + " --chart " + chart))
-        .as("%s", progress)
-        .isZero();
+    String report = run(SHORT + "--out " + out + " --chart " + chart).success();
 
-    assertThat(out).content(StandardCharsets.UTF_8).isEqualTo(tables.toString());
+    assertThat(out).content(StandardCharsets.UTF_8).isEqualTo(report);
     for (Application each : Application.values()) {
-      assertThat(tables.toString())
-          .contains(each.title() + " |", each.title() + ", with a replica |");
+      assertThat(report).contains(each.title() + " |", each.title() + ", with a replica |");
       assertThat(chart).content().contains(each.title());
     }
   }
@@ -120,9 +102,9 @@ class ApplicationsRunTest {
   @Tag("server")
   @Tag("long")
   void aFailedApplicationShouldFailTheRunWithItsCause() {
-    assertThat(run(millrace("--maxmemory", "1"), SHORT + "--only bullmq"))
-        .isEqualTo(ExitCode.SOFTWARE);
-    assertThat(progress.toString()).contains("failed: Millrace", "OOM command not allowed");
-    assertThat(tables.toString()).contains("Incomplete: BullMQ");
+    assertThat(
+            run(SHORT + "--only bullmq --millrace maxmemory=1")
+                .failure("failed: Millrace", "OOM command not allowed"))
+        .contains("Incomplete: BullMQ");
   }
 }

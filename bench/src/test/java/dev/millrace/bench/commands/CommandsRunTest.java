@@ -2,13 +2,11 @@ package dev.millrace.bench.commands;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.bench.servers.Contender;
+import dev.millrace.bench.ScriptRun;
 import dev.millrace.bench.servers.PlainClient;
 import dev.millrace.engine.testing.LiveServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,8 +18,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import picocli.CommandLine;
-import picocli.CommandLine.ExitCode;
 
 /**
  * Tests the workload catalog of the per-command benchmark, and runs the benchmark at minimal size.
@@ -30,15 +26,8 @@ import picocli.CommandLine.ExitCode;
 class CommandsRunTest {
   private static final String SHORT = "--rounds 1 --seconds 0 --warmup-seconds 0 ";
 
-  private final StringWriter tables = new StringWriter();
-  private final StringWriter progress = new StringWriter();
-
-  private int run(String arguments) {
-    return new CommandLine(
-            new CommandsRun(new Contender("Millrace", LiveServer.program(), List.of())))
-        .setOut(new PrintWriter(tables))
-        .setErr(new PrintWriter(progress))
-        .execute(arguments.split(" ", -1));
+  private static ScriptRun run(String arguments) {
+    return ScriptRun.of("commands " + arguments);
   }
 
   @Test
@@ -84,9 +73,9 @@ class CommandsRunTest {
   void everyWorkloadShouldRunWithoutErrors(@TempDir Path directory) {
     Path chart = directory.resolve("chart.svg");
 
-    assertThat(run(SHORT + "--chart " + chart)).as("%s", progress).isZero();
+    String report = run(SHORT + "--chart " + chart).success();
 
-    assertThat(tables.toString())
+    assertThat(report)
         .contains("| All | " + Catalog.workloads().size() + " |", "Applications: per second");
     assertThat(chart).content().contains("HGETALL H100</title>", "0 &lt;H100");
   }
@@ -95,10 +84,7 @@ class CommandsRunTest {
   @Tag("server")
   @Tag("long")
   void theBenchmarkShouldFailIfNoCompetitorSupportsACommand() {
-    assertThat(run(SHORT + "--contenders millrace,redis8 --only DELIFEQ"))
-        .isEqualTo(ExitCode.SOFTWARE);
-    assertThat(progress.toString()).contains("unknown command 'DELIFEQ'");
-    assertThat(tables.toString()).contains("Incomplete");
+    run(SHORT + "--contenders millrace,redis8 --only DELIFEQ").failure("unknown command 'DELIFEQ'");
   }
 
   @ParameterizedTest
@@ -109,7 +95,6 @@ class CommandsRunTest {
     "--contenders millrace, at least two servers"
   })
   void shouldRejectInvalidOptions(String arguments, String message) {
-    assertThat(run(arguments)).isEqualTo(ExitCode.USAGE);
-    assertThat(progress.toString()).contains(message);
+    run(arguments).assertRejected(message);
   }
 }

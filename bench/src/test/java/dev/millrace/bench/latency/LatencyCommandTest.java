@@ -2,11 +2,8 @@ package dev.millrace.bench.latency;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.bench.servers.Contender;
-import dev.millrace.engine.testing.LiveServer;
+import dev.millrace.bench.ScriptRun;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -26,16 +23,10 @@ class LatencyCommandTest {
   private static final String PEAK =
       "peak --keys 1000 --rate 2000 --warmup-seconds 0 --all repl-diskless-sync-delay=0 ";
 
-  private final StringWriter tables = new StringWriter();
-  private final StringWriter progress = new StringWriter();
   private final List<ProcessHandle> childrenBefore = ProcessHandle.current().children().toList();
 
-  private int run(String arguments) {
-    return LatencyCommand.execute(
-        new Contender("Millrace", LiveServer.program(), List.of()),
-        List.of(arguments.split(" ", -1)),
-        new PrintWriter(tables),
-        new PrintWriter(progress));
+  private static ScriptRun run(String arguments) {
+    return ScriptRun.of("latency " + arguments);
   }
 
   /**
@@ -44,8 +35,8 @@ class LatencyCommandTest {
    * @param heading the heading above the table
    * @param row a prefix of the row's label; the first matching row is used
    */
-  private double cell(String heading, String row, int column) {
-    String text = tables.toString();
+  private static double cell(String text, String heading, String row, int column) {
+
     String line =
         text.substring(text.indexOf("### " + heading))
             .lines()
@@ -65,15 +56,14 @@ class LatencyCommandTest {
     Path chart = directory.resolve("chart.svg");
     Path out = directory.resolve("tables.md");
 
-    int status =
-        run(
-            "--contenders millrace,redis7 --also Other=redis-server --loads idle,1000,5% --keys 10"
+    String report =
+        run("--contenders millrace,redis7 --also Other=redis-server --loads idle,1000,5% --keys 10"
                 + " --rounds 2 --seconds 0.05 --warmup-seconds 0.1 --busy-core 0"
-                + (" --chart " + chart + " --out " + out));
+                + (" --chart " + chart + " --out " + out))
+            .success();
 
-    assertThat(status).as("%s", progress).isZero();
     assertThat(out)
-        .hasContent(tables.toString())
+        .hasContent(report)
         .content()
         .contains("With an AOF: Millrace. Without one: Other, Redis", "busy loop runs on core 0")
         .contains("| idle | Millrace |", "| 1,000/s | Millrace |", "| 5 %: ", "Ratios to Other");
@@ -82,41 +72,38 @@ class LatencyCommandTest {
 
   @Test
   void thePeakBenchmarkShouldCountAofRewrites() throws IOException {
-    int status =
-        run(PEAK + "--contenders millrace,redis7 --seconds 9 --all auto-aof-rewrite-min-size=1mb");
+    String report =
+        run(PEAK + "--contenders millrace,redis7 --seconds 9 --all auto-aof-rewrite-min-size=1mb")
+            .success();
 
-    assertThat(status).as("%s", progress).isZero();
     boolean countsWrites =
         !Files.getFileStore(Path.of(System.getProperty("java.io.tmpdir"))).type().equals("tmpfs");
     for (String server : List.of("Millrace", "Redis")) {
-      assertThat(cell("Saves", server, 2)).as("rewrites").isGreaterThanOrEqualTo(3);
-      assertThat(cell("Saves", server, 4)).as("full syncs").isZero();
+      assertThat(cell(report, "Saves", server, 2)).as("rewrites").isGreaterThanOrEqualTo(3);
+      assertThat(cell(report, "Saves", server, 4)).as("full syncs").isZero();
       if (countsWrites) {
         // Expect a write amplification of about 1.15: for 10 MB of client writes, the server writes
         // 10 MB of AOF and three snapshots of 0.5 MB each.
-        assertThat(cell("Saves", server, 5)).as("%s", tables).isGreaterThan(1.12);
+        assertThat(cell(report, "Saves", server, 5)).as("%s", report).isGreaterThan(1.12);
       }
     }
   }
 
   @Test
   void shouldMeasureTheFirstSecondsAfterARestartAndAPromotion() {
-    int status =
-        run(
-            "first --contenders millrace --keys 1000 --rate 1000 --seconds 0.1 --later 0.1 --replica-seconds 0");
+    String report =
+        run("first --contenders millrace --keys 1000 --rate 1000 --seconds 0.1 --later 0.1 --replica-seconds 0")
+            .success();
 
-    assertThat(status).as("%s", progress).isZero();
-    assertThat(cell("Latency", "Millrace after a restart", 3)).isPositive();
-    assertThat(cell("Latency", "Millrace after a promotion", 3)).isPositive();
+    assertThat(cell(report, "Latency", "Millrace after a restart", 3)).isPositive();
+    assertThat(cell(report, "Latency", "Millrace after a promotion", 3)).isPositive();
   }
 
   @Test
   void thePeakLoadBenchmarkShouldFailIfFewerThanThreeAofRewritesOccur() {
-    int status = run(PEAK + "--contenders redis7 --seconds 0.1");
-
-    assertThat(status).isEqualTo(ExitCode.SOFTWARE);
-    assertThat(progress.toString()).contains("made 0 AOF rewrites, not 3");
-    assertThat(tables.toString()).contains("Incomplete", "| 2,000/s | Redis");
+    assertThat(
+            run(PEAK + "--contenders redis7 --seconds 0.1").failure("made 0 AOF rewrites, not 3"))
+        .contains("Incomplete", "| 2,000/s | Redis");
   }
 
   @Test
@@ -124,13 +111,13 @@ class LatencyCommandTest {
     Path parent = CpuQuota.Parent.ofThisProcess().directory();
     List<Path> before = list(parent);
 
-    int status =
+    ScriptRun run =
         run("--contenders redis7 --loads 20000 --keys 10 --rounds 1 --seconds 1 --cpu-quota 0.05");
 
-    if (status == ExitCode.OK) {
-      assertThat(cell("Latency and CPU time", "20,000/s", 6)).isBetween(1.0, 7.0);
+    if (run.status() == ExitCode.OK) {
+      assertThat(cell(run.report(), "Latency and CPU time", "20,000/s", 6)).isBetween(1.0, 7.0);
     } else {
-      assertThat(progress.toString()).contains("--cpu-quota cannot create a cgroup");
+      run.failure("--cpu-quota cannot create a cgroup");
     }
     assertThat(list(parent)).isSubsetOf(before);
   }
@@ -150,11 +137,7 @@ class LatencyCommandTest {
     "--busy-core 9999, cannot run a busy loop on core 9999"
   })
   void shouldReportTheCauseOfAFailedRun(String options, String message) {
-    int status = run("--contenders redis7 --keys 10 --warmup-seconds 0 " + options);
-
-    assertThat(status).isEqualTo(ExitCode.SOFTWARE);
-    assertThat(progress.toString()).contains(message);
-    assertThat(tables.toString()).contains("Incomplete");
+    run("--contenders redis7 --keys 10 --warmup-seconds 0 " + options).failure(message);
   }
 
   @ParameterizedTest
@@ -163,12 +146,11 @@ class LatencyCommandTest {
     "--rounds 0, --rounds must be at least 1",
     "--cpu-quota 0, --cpu-quota must be at least",
     "--chart /missing/chart.svg, does not exist",
-    "--all appendonly, KEY=VALUE",
+    "--all appendonly, is not DIRECTIVE=VALUE",
     "peak --rate 0, --rate must be at least 1",
     "--seconds 1 peak, 'peak'"
   })
   void shouldRejectInvalidOptions(String arguments, String message) {
-    assertThat(run(arguments)).isEqualTo(ExitCode.USAGE);
-    assertThat(progress.toString()).contains(message);
+    run(arguments).assertRejected(message);
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import dev.millrace.bench.comparison.Sample;
 import dev.millrace.bench.load.Run;
+import dev.millrace.bench.servers.Saves;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -4,9 +4,9 @@ import static dev.millrace.bench.replication.PeakLoad.RANKING;
 import static dev.millrace.bench.replication.PeakLoad.STREAM;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.bench.comparison.Figures;
 import dev.millrace.bench.comparison.Lineup;
 import dev.millrace.bench.replication.CatchUpResults.Link;
-import dev.millrace.bench.replication.CatchUpResults.Run;
 import dev.millrace.bench.replication.CatchUpResults.Setup;
 import dev.millrace.bench.servers.Contender;
 import java.util.List;
@@ -71,7 +71,11 @@ class CatchUpResultsTest {
 
   private void add(PeakLoad load, Link link, String server, double seconds) {
     results.add(
-        new Setup(load, link, server), new Run(seconds, 400 / seconds, seconds / 10, 1, 1, 1));
+        new Setup(load.toString(), link, server),
+        new Figures()
+            .put(Outage.SECONDS, seconds, 2)
+            .put(Outage.RATE, 400 / seconds, 1)
+            .put(Outage.MASTER_CPU, seconds / 10, 2));
   }
 
   private static Contender server(int index) {

@@ -84,7 +84,7 @@ class PeakResultsTest {
 
     assertThat(tables())
         .contains("| Ours | 1 of 1 |", "| Redis | 1 of 1 (disturbed) |", "| cache (disturbed) |");
-    assertThat(new PeakChart(results).svg())
+    assertThat(new PeakTables(results).chart())
         .contains("because of steal: cache")
         .doesNotContain("<rect");
   }
@@ -102,7 +102,7 @@ class PeakResultsTest {
   void theChartShouldShowALostLoadAndScaleToTheLongestBar() {
     addThreeLoads();
 
-    assertThat(new PeakChart(results).svg())
+    assertThat(new PeakTables(results).chart())
         .contains("Ours: 50 (0.50 ×)", "2 applications, which pipeline: 2.00 ×")
         .containsOnlyOnce("width=\"420.0\"")
         .containsOnlyOnce("width=\"21.0\"");

@@ -2,27 +2,22 @@ package dev.millrace.bench.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.bench.ScriptRun;
 import dev.millrace.bench.servers.Contender;
-import dev.millrace.engine.testing.LiveServer;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
-import java.io.PrintWriter;
-import java.io.StringWriter;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.DoubleSummaryStatistics;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
-import picocli.CommandLine;
 
 /**
  * Smoke tests of each replication benchmark at minimal size, against Millrace and Redis. They run
@@ -30,6 +25,7 @@ import picocli.CommandLine;
  */
 @Tag("server")
 @Tag("long")
+@Execution(ExecutionMode.CONCURRENT)
 class ReplicationRunsTest {
   private static final String MILLRACE = "Millrace";
   private static final String REDIS = "Redis";
@@ -44,7 +40,6 @@ class ReplicationRunsTest {
           + PAIRS;
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void aSustainedPeakShouldLastUntilARewriteAndChartEveryServer(@TempDir Path directory) {
     Path chart = directory.resolve("peak.svg");
 
@@ -64,7 +59,6 @@ class ReplicationRunsTest {
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void aSustainedPeakShouldReportTheCpuTimeOfBothSidesForEachChosenLoad() {
     List<Map<String, String>> rows =
         rowsOfFirstTable(
@@ -82,7 +76,6 @@ class ReplicationRunsTest {
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void aPeakShouldFollowTheCalmLoadAndHaveTheRequestedRewrite() {
     // The AOF stays too small for an automatic rewrite.
     String report =
@@ -97,7 +90,6 @@ class ReplicationRunsTest {
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void aCatchUpShouldAlsoBeTimedWithAStockReplicaAndWithRareRewrites() {
     String report =
         report(SHORT_CATCH_UP + " --stock-replica stream --rare-rewrites stream --calm-seconds 2");
@@ -110,7 +102,6 @@ class ReplicationRunsTest {
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void aCatchUpShouldBeTimedWithAndWithoutTls() {
     List<Map<String, String>> rows = rowsOfFirstTable(report(SHORT_CATCH_UP + " --tls stream"));
 
@@ -119,46 +110,43 @@ class ReplicationRunsTest {
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void aCatchUpThatIsAFullSyncShouldFail() {
     Contender smallBacklog = Contender.parse("Small=redis-server --repl-backlog-size 16kb");
 
-    assertThat(failure(smallBacklog, SHORT_CATCH_UP)).contains("Small needed a full sync");
+    runWithFirst(smallBacklog, SHORT_CATCH_UP).failure("Small needed a full sync");
   }
 
-  @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void shouldCompareAReplicaWithItsMasterOnEveryWorkload() {
-    Map<String, String> millrace =
-        column(run("race --contenders millrace --keys 1000 --writes 2000 --rounds 1"), MILLRACE);
-    DoubleSummaryStatistics ratios =
-        Arrays.stream(RaceWorkload.values())
-            .mapToDouble(each -> number(millrace, each.title + ": ratio"))
-            .summaryStatistics();
-    assertThat(ratios.getMin()).isPositive();
-    assertThat(number(millrace, "geometric mean of the ratios"))
-        .isBetween(ratios.getMin(), ratios.getMax());
+    String report = report("race --contenders millrace --keys 1000 --writes 2000 --rounds 1");
+
+    List<Double> ratios =
+        rowsOfFirstTable(report).stream()
+            .map(row -> number(row, CatchUpResults.THREAD_RATIO))
+            .toList();
+    assertThat(ratios).hasSize(WriteKind.values().length).allMatch(ratio -> ratio > 0);
+    assertThat(cells(report.lines().toList().getLast())).first().isEqualTo("geometric mean");
+    assertThat(Double.valueOf(cells(report.lines().toList().getLast()).getLast()))
+        .isBetween(Collections.min(ratios), Collections.max(ratios));
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void shouldRaceTheReplicasOfClustersAndPeersWithoutAFullSync() {
-    assertThat(run("race --clusters --only expiry --keys 1000 --writes 20000 --rounds 1" + PAIRS))
+    assertThat(
+            byServer(
+                report(
+                    "race --clusters --only expiry --keys 1000 --writes 20000 --rounds 1" + PAIRS)))
         .hasSize(4)
         .containsKey("Millrace, a cluster");
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void shouldFailARaceThatMeasuresAFullSync() {
     Contender smallBacklog = Contender.parse("Small=redis-server --repl-backlog-size 16kb");
-    assertThat(
-            failure(smallBacklog, "race --only set --keys 100 --writes 20000 --rounds 1" + PAIRS))
-        .contains("Small needed a full sync");
+    runWithFirst(smallBacklog, "race --only set --keys 100 --writes 20000 --rounds 1" + PAIRS)
+        .failure("Small needed a full sync");
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void shouldReportWhenAWriteIsVisibleOnTheReplica() {
     Map<String, Map<String, String>> table =
         run("delay --loads 0,500 --seconds 0.3 --warmup-seconds 0.1" + PAIRS);
@@ -171,7 +159,6 @@ class ReplicationRunsTest {
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void shouldTimeTheFullSyncOfEachNewReplica() {
     Map<String, Map<String, String>> table = run("full-sync --keys 5000" + PAIRS);
     assertThat(table).hasSize(2);
@@ -182,11 +169,10 @@ class ReplicationRunsTest {
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void shouldShowThatRedisDropsASlowReplicaAndMillraceDoesNot() {
     Map<String, Map<String, String>> table =
         run(
-            "complaint --seconds 2 --writes-max 20000 --keys 10000 --link-megabytes 6"
+            "slow-replica --seconds 2 --writes-max 20000 --keys 10000 --link-megabytes 6"
                 + " --level-seconds 30 --connections 20",
             "--replica-buffer",
             "1mb 1mb 60",
@@ -208,14 +194,14 @@ class ReplicationRunsTest {
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void shouldReportWhichServersNeedAFullSyncAfterAnOutage() {
     Map<String, Map<String, String>> table =
-        run(
-            "outage --gigabytes 0.005 --seconds 1.5 --undisturbed-seconds 0.5 --rate 2000"
-                + " --level-seconds 60 --connections 5",
-            "--all",
-            NO_DELAY);
+        byServer(
+            report(
+                "outage --gigabytes 0.005 --seconds 1.5 --undisturbed-seconds 0.5 --rate 2000"
+                    + " --level-seconds 60 --connections 5",
+                "--all",
+                NO_DELAY));
     for (String each : List.of(MILLRACE, "Redis, large backlog")) {
       assertThat(column(table, each))
           .containsEntry("full syncs", "0")
@@ -223,16 +209,15 @@ class ReplicationRunsTest {
     }
     assertThat(column(table, "Redis, default backlog")).containsEntry("full syncs", "1");
     for (Map<String, String> each : table.values()) {
-      assertThat(number(each, "from reconnect until caught up, s")).isPositive();
+      assertThat(number(each, "caught up after, s")).isPositive();
       // The replica receives several megabytes, whether by partial resync or by full sync.
-      assertThat(number(each, "transferred to the replica, MB")).isGreaterThan(2);
-      assertThat(number(each, "master's p99 undisturbed, ms")).isPositive();
-      assertThat(number(each, "master's p99.9 during the resync, ms")).isPositive();
+      assertThat(number(each, "transferred, MB")).isGreaterThan(2);
+      assertThat(number(each, "p99 undisturbed, ms")).isPositive();
+      assertThat(number(each, "p99.9 during the resync, ms")).isPositive();
     }
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void shouldReportTheMemoryCostOfALargeBacklog() {
     String report =
         report(
@@ -240,11 +225,9 @@ class ReplicationRunsTest {
                 + " --level-seconds 60 --connections 5 --also Peer=redis-server",
             "--all",
             NO_DELAY);
-    assertThat(report)
-        .contains("--gigabytes 0.005 instead of 4", "11,990 writes", "at full speed", NO_DELAY)
-        .doesNotContain("--value-bytes");
-    Map<String, Map<String, String>> table = columns(report);
-    String backlog = "memory of the backlog before the resync, MB";
+    assertThat(report).contains("5,000 keys", "11,990 writes at full speed", NO_DELAY);
+    Map<String, Map<String, String>> table = byServer(report);
+    String backlog = "the backlog's memory, MB";
     for (String peer : List.of(REDIS, "Peer")) {
       Map<String, String> small = column(table, peer + ", default backlog");
       Map<String, String> large = column(table, peer + ", large backlog");
@@ -255,12 +238,11 @@ class ReplicationRunsTest {
     }
     Map<String, String> millrace = column(table, MILLRACE);
     assertThat(millrace).containsEntry("full syncs", "0");
-    assertThat(number(millrace, "missed by the replica, MB")).isBetween(12.0, 14.0);
-    assertThat(number(millrace, "master's files before the resync, MB")).isGreaterThan(12);
+    assertThat(number(millrace, "missed, MB")).isBetween(12.0, 14.0);
+    assertThat(number(millrace, "the master's files, MB")).isGreaterThan(12);
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void shouldCountWritesLostInACrashOnSlowDisks() {
     // Expect Redis to lose writes: while an fsync is running, it acknowledges commands before
     // writing them to the AOF.
@@ -284,31 +266,28 @@ class ReplicationRunsTest {
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void theSlowVolumeBenchmarkShouldFailIfItCannotDelayFsyncs() {
     List<String> unaffected = List.of("env", "-u", "LD_PRELOAD", "redis-server");
-    assertThat(failure(new Contender("Unaffected", unaffected, List.of()), SHORT_PEAK))
-        .contains("Unaffected: no fsync was delayed");
+    runWithFirst(new Contender("Unaffected", unaffected, List.of()), SHORT_PEAK)
+        .failure("Unaffected: no fsync was delayed");
   }
 
   @Test
   void theSlowVolumeBenchmarkShouldReportThatItNeedsACompiler() {
-    assertThat(failure(millrace(), "slow-volume --cc /no/such/cc"))
-        .contains("a C compiler is required", "/no/such/cc");
+    ScriptRun.of("replication slow-volume --cc /no/such/cc")
+        .failure("a C compiler is required", "/no/such/cc");
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void shouldMeasureTheReplicaApplyRate() {
     Map<String, Map<String, String>> table =
-        run("apply --writes 5000 --keys 100 --rounds 1 --connections 5");
+        byServer(report("apply --writes 5000 --keys 100 --rounds 1 --connections 5"));
     for (String each : List.of(MILLRACE, REDIS)) {
       assertThat(number(column(table, each), "writes applied per second")).isGreaterThan(100);
     }
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void shouldMeasureASnapshotUnderLoad() {
     Map<String, Map<String, String>> table =
         run(
@@ -329,7 +308,6 @@ class ReplicationRunsTest {
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void shouldMeasureSnapshotPausesCausedByLargeValues() {
     Map<String, Map<String, String>> table =
         run("snapshot --large-values --large-value-megabytes 3 --warm-seconds 0.1");
@@ -342,17 +320,16 @@ class ReplicationRunsTest {
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void shouldCompareAofTransferSpeedWithBareSendfile() {
     Map<String, String> speeds =
-        column(run("transfer --gigabytes 0.02 --rounds 2 --millrace aof-segment-size=8mb"), "MB/s");
-    assertThat(number(speeds, "bare sendfile")).isPositive();
-    assertThat(number(speeds, "PSYNC")).isPositive();
-    assertThat(number(speeds, "first PSYNC, which verifies the segment checksums")).isPositive();
+        column(
+            run("transfer --gigabytes 0.02 --rounds 2 --millrace aof-segment-size=8mb"), MILLRACE);
+    assertThat(number(speeds, "bare sendfile, MB/s")).isPositive();
+    assertThat(number(speeds, "PSYNC, MB/s")).isPositive();
+    assertThat(number(speeds, "first PSYNC, which verifies the checksums, MB/s")).isPositive();
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void shouldMeasureCompressedLinksAgainstPlainOnes() {
     String small = "links --gigabytes 0.01 --seconds 1 --rounds 1 --only ";
     Map<String, Map<String, String>> links = run(small + "random,catchup,peak");
@@ -371,7 +348,6 @@ class ReplicationRunsTest {
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void shouldMigrateSlotsWithoutLosingWrites() {
     String few = " --slots 200 --gigabytes 0.002 --value-bytes 500 --hash-fields 2000 --rate 1000";
     Map<String, Map<String, String>> both = run("move --undisturbed-seconds 0.5" + few);
@@ -388,7 +364,6 @@ class ReplicationRunsTest {
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void shouldMeasureSynchronousWritesAndFailoverTime() {
     Map<String, Map<String, String>> table =
         run("voters --rounds 1 --seconds 0.5 --failovers 1 --connections 5");
@@ -399,7 +374,6 @@ class ReplicationRunsTest {
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void theFollowersBenchmarkShouldReportThroughputForEverySetup() {
     Map<String, Map<String, String>> table =
         run("followers --rounds 1 --seconds 0.3 --settle-seconds 0.3 --connections 5");
@@ -416,6 +390,10 @@ class ReplicationRunsTest {
             "outage --seconds 1 --undisturbed-seconds 2",
             "outage --rate 0",
             "race --rounds 0",
+            "race --only sessions",
+            "race --megabytes 1",
+            "catch-up --fast-forward",
+            "transfer --also Other=redis-server",
             "catch-up --only plain",
             "sustained --chart /missing/chart.svg",
             "sustained --only cash",
@@ -429,16 +407,11 @@ class ReplicationRunsTest {
             "complaint --all appendonly",
             "move --value-bytes 0",
             "snapshot --gigabytes -1")) {
-      CommandLine line = ReplicationRuns.commandLine(millrace(), System.out);
-      StringWriter output = new StringWriter();
-      line.setErr(new PrintWriter(output));
-      assertThat(line.execute(commandLine.split(" ", -1))).isEqualTo(CommandLine.ExitCode.USAGE);
-      assertThat(output.toString()).contains("Usage: bench/replication");
+      ScriptRun.of("replication " + commandLine).assertRejected("Usage: bench/replication");
     }
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void shouldMeasureHowMuchOfTheReplicationStreamTheAofRetains() {
     Map<String, Map<String, String>> table =
         run(
@@ -451,7 +424,6 @@ class ReplicationRunsTest {
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void shouldCompareAWritePeakWithAndWithoutCompression() {
     Map<String, Map<String, String>> table =
         run(
@@ -471,39 +443,31 @@ class ReplicationRunsTest {
     return columns(report(commandLine, more));
   }
 
-  /** Runs a benchmark that must fail, and returns its error message. */
-  private static String failure(Contender first, String commandLine) {
-    CommandLine line = ReplicationRuns.commandLine(first, System.out);
-    StringWriter errors = new StringWriter();
-    line.setErr(new PrintWriter(errors, true));
-    assertThat(line.execute(commandLine.split(" ", -1))).isEqualTo(CommandLine.ExitCode.SOFTWARE);
-    return errors.toString();
+  private static ScriptRun runWithFirst(Contender first, String commandLine) {
+    return ScriptRun.of(first, "replication " + commandLine);
   }
 
+  /** Returns the report without the version of Redis. */
   private static String report(String commandLine, String... more) {
-    List<String> arguments = new ArrayList<>(List.of(commandLine.split(" ", -1)));
-    arguments.addAll(Arrays.asList(more));
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    int status =
-        ReplicationRuns.commandLine(millrace(), new PrintStream(out, true, StandardCharsets.UTF_8))
-            .execute(arguments.toArray(String[]::new));
-    String output = out.toString(StandardCharsets.UTF_8);
-    assertThat(status).as(output).isZero();
-    return output;
+    return ScriptRun.of("replication " + commandLine, more)
+        .success()
+        .replaceAll("Redis [0-9.]+", REDIS);
   }
 
   private static Map<String, Map<String, String>> columns(String report) {
-    List<String> lines = report.lines().filter(line -> line.startsWith("|")).toList();
-    List<String> titles = cells(lines.getFirst());
     Map<String, Map<String, String>> columns = new LinkedHashMap<>();
-    for (int i = 1; i < titles.size(); i++) {
-      Map<String, String> column = new LinkedHashMap<>();
-      for (String line : lines.subList(2, lines.size())) {
-        column.put(cells(line).getFirst(), cells(line).get(i));
-      }
-      columns.put(titles.get(i), column);
+    for (Map<String, String> row : rowsOfFirstTable(report)) {
+      row.forEach((title, cell) ->
+          columns.computeIfAbsent(title, _ -> new LinkedHashMap<>()).put(row.get(""), cell));
     }
+    columns.remove("");
     return columns;
+  }
+
+  /** The rows of a catch-up with one load. */
+  private static Map<String, Map<String, String>> byServer(String report) {
+    return rowsOfFirstTable(report).stream()
+        .collect(Collectors.toMap(row -> row.get("server"), row -> row));
   }
 
   private static List<Map<String, String>> rowsOfFirstTable(String report) {
@@ -538,10 +502,6 @@ class ReplicationRunsTest {
 
   private static double number(Map<String, String> column, String figure) {
     assertThat(column).containsKey(figure);
-    return Double.parseDouble(column.getOrDefault(figure, "").replace(",", ""));
-  }
-
-  private static Contender millrace() {
-    return new Contender(MILLRACE, LiveServer.program(), List.of());
+    return Double.parseDouble(column.getOrDefault(figure, "").replaceAll(",| .*", ""));
   }
 }

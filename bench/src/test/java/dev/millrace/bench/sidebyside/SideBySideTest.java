@@ -2,21 +2,16 @@ package dev.millrace.bench.sidebyside;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.bench.servers.Contender;
-import dev.millrace.engine.testing.LiveServer;
+import dev.millrace.bench.ScriptRun;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import picocli.CommandLine.ExitCode;
 
 /**
  * Smoke tests of the side-by-side benchmark at minimal size. The measured figures are meaningless.
@@ -26,15 +21,8 @@ import picocli.CommandLine.ExitCode;
 class SideBySideTest {
   private static final String SMALL = "--warmup 0 --keys 10 --contenders millrace,redis7 ";
 
-  private final StringWriter tables = new StringWriter();
-  private final StringWriter progress = new StringWriter();
-
-  private int run(String options, String... directives) {
-    return SideBySide.commandLine(
-            new Contender("Millrace", LiveServer.program(), List.of(directives)))
-        .setOut(new PrintWriter(tables))
-        .setErr(new PrintWriter(progress))
-        .execute((SMALL + options).split(" ", -1));
+  private static ScriptRun run(String arguments) {
+    return ScriptRun.of("side-by-side " + SMALL + arguments);
   }
 
   @Test
@@ -43,23 +31,19 @@ class SideBySideTest {
     Path chart = directory.resolve("chart.svg");
     String cases = "set:c200,get:p16,set:redis-benchmark,cache,get:tls,get:handshakes,get:v16k";
 
-    int status =
-        run(
-            "--rounds 2 --round-millis 5 --also Other=redis-server --cases "
+    String report =
+        run("--rounds 2 --round-millis 5 --also Other=redis-server --cases "
                 + cases
                 + " --chart "
-                + chart);
+                + chart)
+            .success();
 
-    assertThat(status).as("%s", progress).isZero();
     for (String each : cases.split(",", -1)) {
-      assertThat(tables.toString())
-          .contains("| " + Workload.parse(each).title() + " | Millrace | 2 |");
+      assertThat(report).contains("| " + Workload.parse(each).title() + " | Millrace | 2 |");
     }
-    assertThat(tables.toString())
-        .contains("to Other: requests/s")
-        .containsPattern("Peers: Redis [0-9.]+\n");
+    assertThat(report).contains("to Other: requests/s").containsPattern("Peers: Redis [0-9.]+\n");
     var svg = DocumentBuilderFactory.newInstance().newDocumentBuilder().parse(chart.toFile());
-    assertThat(svg.getElementsByTagName("rect").getLength()).isEqualTo(1 + 2 * 7);
+    assertThat(svg.getElementsByTagName("rect").getLength()).isEqualTo(2 * 7);
   }
 
   @Test
@@ -68,15 +52,13 @@ class SideBySideTest {
     Path log = directory.resolve("millrace.log");
     Path out = directory.resolve("tables.md");
 
-    int status =
-        run(
-            "--tests set --pipelines 1 --requests 500 --connections 2 --rounds 3 --starts 2 --tls"
-                + " --load redis-benchmark --out "
-                + out,
-            "--logfile",
-            log.toString());
+    run("--tests set --pipelines 1 --requests 500 --connections 2 --rounds 3 --starts 2 --tls"
+            + " --load redis-benchmark --out "
+            + out
+            + " --millrace logfile="
+            + log)
+        .success();
 
-    assertThat(status).as("%s", progress).isZero();
     assertThat(out).content().contains("| SET, 2 clients, TLS, redis-benchmark | Millrace | 3 |");
     assertThat(Files.readAllLines(log))
         .filteredOn(line -> line.contains("Ready to accept connections"))
@@ -85,24 +67,20 @@ class SideBySideTest {
 
   @Test
   void shouldRunTheOptionalBenchmarksForLatencyMemoryAndReplication() {
-    int status =
-        run(
-            "--tests lpush --pipelines 1 --connections 2 --rounds 1 --requests 100 --zipf"
-                + " --replicas 1 --constant-rate 0.5 --constant-seconds 0.1 --memory-keys 100");
+    String report =
+        run("--tests lpush --pipelines 1 --connections 2 --rounds 1 --requests 100 --zipf"
+                + " --replicas 1 --constant-rate 0.5 --constant-seconds 0.1 --memory-keys 100")
+            .success();
 
-    assertThat(status).as("%s", progress).isZero();
-    assertThat(tables.toString())
+    assertThat(report)
         .contains(
             "LPUSH, 2 clients, until replicated", "Latency at a constant rate", "Memory per key");
   }
 
   @Test
   void shouldFailAndNameTheServerThatRefusesRequests() {
-    int status = run("--cases get --rounds 1", "--min-replicas-to-write", "1");
-
-    assertThat(status).isEqualTo(ExitCode.SOFTWARE);
-    assertThat(progress.toString()).contains("Millrace: ", "NOREPLICAS");
-    assertThat(tables.toString()).contains("Incomplete");
+    run("--cases get --rounds 1 --millrace min-replicas-to-write=1")
+        .failure("Millrace: ", "NOREPLICAS");
   }
 
   @ParameterizedTest
@@ -116,7 +94,6 @@ class SideBySideTest {
     "--also valkey, is not TITLE=PATH"
   })
   void shouldRejectInvalidOptions(String options, String message) {
-    assertThat(run(options)).isEqualTo(ExitCode.USAGE);
-    assertThat(progress.toString()).contains(message);
+    run(options).assertRejected(message);
   }
 }

@@ -5,10 +5,10 @@ import static dev.millrace.bench.comparison.Markdown.format;
 import java.util.List;
 
 /**
- * The elements of a chart with a line or bars for each server. Plain SVG 1.1 without a background,
- * in colors that are legible on light and dark pages.
+ * The elements of every chart. Plain SVG 1.1 without a background, in colors that are legible on
+ * light and dark pages.
  */
-public final class LineChart {
+public final class Canvas {
 
   public static final int WIDTH = 860;
   public static final int MARGIN = 10;
@@ -18,17 +18,17 @@ public final class LineChart {
   private static final int LEGEND_LINE_WIDTH = 32;
   private static final String GRAY = "#7d8590";
 
+  private static final List<String> OTHER_COLORS = List.of("#c28f12", "#d95fa6", "#2aa3b3");
+
   /** Dash patterns keep the lines distinguishable without color. */
   private static final List<String> DASHES = List.of("none", "9 3", "2 3", "8 3 2 3");
 
   private final StringBuilder svg = new StringBuilder();
   private final List<String> contenders;
-  private final ServerColors colors;
 
   /** Creates a chart of the servers with these titles, which its methods take by index. */
-  public LineChart(List<String> contenders) {
+  public Canvas(List<String> contenders) {
     this.contenders = contenders;
-    this.colors = new ServerColors(contenders);
   }
 
   /** Draws the legend at the top, and returns its height. */
@@ -37,7 +37,7 @@ public final class LineChart {
       int x = MARGIN + i % LEGEND_COLUMNS * WIDTH / LEGEND_COLUMNS;
       int y = MARGIN + 4 + i / LEGEND_COLUMNS * (LINE_HEIGHT + 4);
       polyline(i, format("%d,%d %d,%d", x, y, x + LEGEND_LINE_WIDTH, y));
-      bold(x + LEGEND_LINE_WIDTH + 8, y + 5, colors.of(i), contenders.get(i));
+      bold(x + LEGEND_LINE_WIDTH + 8, y + 5, color(i), contenders.get(i));
     }
     return MARGIN + Math.ceilDiv(contenders.size(), LEGEND_COLUMNS) * (LINE_HEIGHT + 4);
   }
@@ -58,29 +58,36 @@ public final class LineChart {
     text(left - 6, y + 4, "end", label);
   }
 
-  public void verticalLine(double x, int top, int height) {
-    svg.append(format("<path d=\"M%.1f %dv%d\" stroke=\"%s\"/>\n", x, top, height, GRAY));
+  /** Draws a thin line, given as SVG path data. */
+  public void line(String path) {
+    svg.append(format("<path d=\"%s\" stroke=\"%s\"/>\n", path, GRAY));
+  }
+
+  /** Draws a wide line with a tooltip. */
+  public void line(String path, double width, String color, String tooltip) {
+    String element =
+        "<path d=\"%s\" stroke=\"%s\" stroke-width=\"%.1f\"><title>%s</title></path>\n";
+    svg.append(format(element, path, color, width, escaped(tooltip)));
   }
 
   public void bar(int contender, int left, int top, double width, int height) {
     svg.append(
         format(
             "<rect x=\"%d\" y=\"%d\" width=\"%.1f\" height=\"%d\" fill=\"%s\"/>\n",
-            left, top, width, height, colors.of(contender)));
+            left, top, width, height, color(contender)));
   }
 
   public void dot(int contender, double x, double y) {
     svg.append(
         format(
-            "<circle cx=\"%.1f\" cy=\"%.1f\" r=\"3.2\" fill=\"%s\"/>\n",
-            x, y, colors.of(contender)));
+            "<circle cx=\"%.1f\" cy=\"%.1f\" r=\"3.2\" fill=\"%s\"/>\n", x, y, color(contender)));
   }
 
   public void polyline(int contender, String vertices) {
     svg.append(
         format(
             "<polyline points=\"%s\" fill=\"none\" stroke=\"%s\" stroke-width=\"2.2\" stroke-dasharray=\"%s\"/>\n",
-            vertices, colors.of(contender), DASHES.get(contender % DASHES.size())));
+            vertices, color(contender), DASHES.get(contender % DASHES.size())));
   }
 
   public void text(double x, double y, String anchor, String text) {
@@ -88,7 +95,7 @@ public final class LineChart {
       svg.append(
           format(
               "<text x=\"%.1f\" y=\"%.1f\" text-anchor=\"%s\">%s</text>\n",
-              x, y, anchor, Reports.escaped(text)));
+              x, y, anchor, escaped(text)));
     }
   }
 
@@ -110,6 +117,21 @@ public final class LineChart {
     svg.append(
         format(
             "<text x=\"%d\" y=\"%d\" font-size=\"14\" font-weight=\"bold\" fill=\"%s\">%s</text>\n",
-            x, y, color, Reports.escaped(text)));
+            x, y, color, escaped(text)));
+  }
+
+  /** A server has the same color in every chart. */
+  private String color(int contender) {
+    return switch (contenders.get(contender)) {
+      case "Millrace" -> "#1f9e63";
+      case "Millrace on epoll" -> "#3d8be0";
+      case String title when title.matches("Redis 8\\S*") -> "#e0563f";
+      case String title when title.matches("Valkey \\S+") -> "#a673d9";
+      default -> OTHER_COLORS.get(contender % OTHER_COLORS.size());
+    };
+  }
+
+  private static String escaped(String text) {
+    return text.replace("&", "&amp;").replace("<", "&lt;");
   }
 }

@@ -1,6 +1,5 @@
-package dev.millrace.bench.latency;
+package dev.millrace.bench.servers;
 
-import dev.millrace.bench.servers.PlainClient;
 import java.io.IOException;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -12,9 +11,9 @@ import java.util.stream.Stream;
  * @param snapshots the number of RDB snapshots since the server started
  * @param inProgress whether a rewrite or snapshot is running or scheduled
  */
-record Saves(long rewrites, long snapshots, boolean inProgress) {
+public record Saves(long rewrites, long snapshots, boolean inProgress) {
   /** Reads the section {@code persistence} of INFO. */
-  static Saves of(Map<String, String> info) throws IOException {
+  public static Saves of(Map<String, String> info) throws IOException {
     return new Saves(
         PlainClient.number(info, "aof_rewrites"),
         PlainClient.number(info, "rdb_saves"),
@@ -23,7 +22,7 @@ record Saves(long rewrites, long snapshots, boolean inProgress) {
   }
 
   /** Whether a save ran at any time since the {@code earlier} reading. */
-  boolean anySince(Saves earlier) {
+  public boolean anySince(Saves earlier) {
     return inProgress || !equals(earlier);
   }
 }

@@ -1,10 +1,10 @@
-package dev.millrace.bench.replication;
+package dev.millrace.bench.comparison;
 
 import java.util.stream.DoubleStream;
 
 /** The ratios of one figure over several loads. Without loads, they are not numbers. */
-record RatioSummary(int loads, double geometricMean, double lowest, double highest) {
-  static RatioSummary of(DoubleStream values) {
+public record RatioSummary(int loads, double geometricMean, double lowest, double highest) {
+  public static RatioSummary of(DoubleStream values) {
     double[] ratios = values.toArray();
     return new RatioSummary(
         ratios.length,
