@@ -4,7 +4,6 @@ import dev.millrace.backlog.Backlog;
 import dev.millrace.engine.memory.Region;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
-import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.TearDown;
 
 /**
@@ -12,28 +11,17 @@ import org.openjdk.jmh.annotations.TearDown;
  * of 16 commands. Includes block allocation and trimming. The baseline is a copy into a circular
  * array.
  */
-@SuppressWarnings("NullAway.Init")
 public class BacklogBenchmark extends Microbenchmark {
   private static final int ROUND = 16;
   private static final int BLOCK_BYTES = 1 << 20;
   private static final long RETAIN_BYTES = 1L << 20;
   private static final long LIMIT_BYTES = 64L << 20;
 
-  private Backlog backlog;
-  private Region record;
-  private byte[] recordOnHeap;
-  private byte[] window;
+  private final Backlog backlog = new Backlog(0, RETAIN_BYTES, BLOCK_BYTES, LIMIT_BYTES);
+  private final byte[] recordOnHeap = Requests.set(42);
+  private final Region record = Requests.offHeap(recordOnHeap);
+  private final byte[] window = new byte[2 * BLOCK_BYTES];
   private int at;
-
-  /** Creates an empty backlog. */
-  @Setup
-  public void prepare() {
-    recordOnHeap = Requests.set(42);
-    record = Requests.offHeap(recordOnHeap);
-    backlog = new Backlog(0, RETAIN_BYTES, BLOCK_BYTES, LIMIT_BYTES);
-    window = new byte[2 * BLOCK_BYTES];
-    at = 0;
-  }
 
   /** The time per appended command. */
   @Benchmark

@@ -7,7 +7,6 @@ import dev.millrace.engine.memory.Scratch;
 import dev.millrace.engine.protocol.RequestBuffer;
 import dev.millrace.engine.protocol.RequestDecoder;
 import dev.millrace.engine.protocol.RequestLimits;
-import java.util.function.LongFunction;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
 import org.openjdk.jmh.annotations.Setup;
@@ -24,12 +23,12 @@ public class DecodeBenchmark extends Microbenchmark {
   private static final int COMMANDS_MAX = 1024;
   private static final long VALUE_BYTES_MAX = 512L << 20;
 
-  private RequestBuffer buffer;
+  private final RequestBuffer buffer = new RequestBuffer();
+  private final Region sets = Requests.offHeap(Requests.pipeline(Requests::set, LONG));
+  private final Region gets = Requests.offHeap(Requests.pipeline(Requests::get, LONG));
   private RequestDecoder decoder;
-  private Region sets;
-  private Region gets;
 
-  /** Writes the pipelines. */
+  /** Creates the decoder. */
   @Setup
   public void prepare() {
     CommandTable commands = new CommandTable();
@@ -37,14 +36,7 @@ public class DecodeBenchmark extends Microbenchmark {
     try (Scratch scratch = new Scratch()) {
       commands.addAll(new StringCommands(() -> VALUE_BYTES_MAX, scratch));
     }
-    buffer = new RequestBuffer();
     decoder = new RequestDecoder(commands, new RequestLimits());
-    sets = pipeline(Requests::set);
-    gets = pipeline(Requests::get);
-  }
-
-  private static Region pipeline(LongFunction<byte[]> command) {
-    return Requests.offHeap(Requests.pipeline(command, LONG));
   }
 
   private int decode(Region pipeline, int commands) {

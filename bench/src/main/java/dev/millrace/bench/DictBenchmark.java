@@ -25,6 +25,7 @@ import org.openjdk.jmh.annotations.TearDown;
  * would first have to create from the received bytes.
  */
 @Fork(value = Microbenchmark.FORKS, jvmArgsAppend = "-Xmx1g")
+@SuppressWarnings("NullAway.Init")
 public class DictBenchmark extends Microbenchmark {
   private static final long SEED = 0x4d696c6cL;
   private static final int ENTRY_BYTES = Requests.KEY_BYTES + 8;
@@ -34,7 +35,6 @@ public class DictBenchmark extends Microbenchmark {
    * an equal number of missing keys.
    */
   @State(Scope.Thread)
-  @SuppressWarnings("NullAway.Init")
   public static class Keys {
     /** How many keys the map holds. */
     @Param("1000000")
@@ -63,7 +63,6 @@ public class DictBenchmark extends Microbenchmark {
 
   /** The off-heap dict. Each entry holds the key and an 8-byte value. */
   @State(Scope.Thread)
-  @SuppressWarnings("NullAway.Init")
   public static class OffHeap implements Dict.Keys {
     private SlabAllocator memory;
     private Dict dict;
@@ -131,7 +130,6 @@ public class DictBenchmark extends Microbenchmark {
 
   /** The baseline: a {@link HashMap} on the Java heap. */
   @State(Scope.Thread)
-  @SuppressWarnings("NullAway.Init")
   public static class OnHeap {
     private Map<String, Long> map;
     private String[] keyTexts;

@@ -1,6 +1,7 @@
 package dev.millrace.bench;
 
-import dev.millrace.aof.SegmentPiece;
+import static java.util.Objects.requireNonNull;
+
 import dev.millrace.aof.SegmentSource;
 import dev.millrace.backlog.BacklogReader;
 import dev.millrace.engine.memory.Region;
@@ -25,16 +26,14 @@ public class OffsetLookupBenchmark extends Microbenchmark {
   private static final long SEED = 20_261_123;
 
   private DiskStream stream;
-  private TreeMap<Long, Integer> starts;
-  private SplittableRandom random;
+  private final TreeMap<Long, Integer> starts = new TreeMap<>();
+  private final SplittableRandom random = new SplittableRandom(SEED);
   private long end;
 
   /** Fills the stream. */
   @Setup
   public void fill() throws IOException {
     stream = new DiskStream((long) (SEGMENTS + 1) * SEGMENT_BYTES);
-    starts = new TreeMap<>();
-    random = new SplittableRandom(SEED);
     try (Region record = Requests.offHeap(Requests.set(42))) {
       for (int segment = 0; segment < SEGMENTS; segment++) {
         long start = stream.backlog().appendedOffset();
@@ -53,10 +52,7 @@ public class OffsetLookupBenchmark extends Microbenchmark {
   /** Opens and closes a backlog reader. */
   @Benchmark
   public long backlog() {
-    BacklogReader reader = stream.backlog().openReader(random.nextLong(end));
-    if (reader == null) {
-      throw new IllegalStateException("the backlog holds the whole stream");
-    }
+    BacklogReader reader = requireNonNull(stream.backlog().openReader(random.nextLong(end)));
     long offset = reader.offset();
     reader.close();
     return offset;
@@ -80,20 +76,12 @@ public class OffsetLookupBenchmark extends Microbenchmark {
   @Benchmark
   public long logFirstPiece() throws IOException {
     try (SegmentSource source = transfer()) {
-      SegmentPiece piece = source.next(PIECE_BYTES);
-      if (piece == null) {
-        throw new IllegalStateException("the log holds the whole stream");
-      }
-      return piece.filePosition();
+      return requireNonNull(source.next(PIECE_BYTES)).filePosition();
     }
   }
 
   private SegmentSource transfer() {
-    SegmentSource source = stream.log().openTransfer(random.nextLong(end));
-    if (source == null) {
-      throw new IllegalStateException("the log holds the whole stream");
-    }
-    return source;
+    return requireNonNull(stream.log().openTransfer(random.nextLong(end)));
   }
 
   /** Baseline. */

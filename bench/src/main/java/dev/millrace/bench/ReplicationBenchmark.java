@@ -48,7 +48,7 @@ public class ReplicationBenchmark extends Microbenchmark {
       server.client().fill(KEYS, 64);
       replicationId =
           Objects.requireNonNull(server.client().info("replication").get("master_replid"));
-      streamBytes = server.offset();
+      streamBytes = server.client().info("replication", "master_repl_offset");
     }
 
     /** Stops the master. */

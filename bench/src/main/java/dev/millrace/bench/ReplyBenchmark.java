@@ -9,14 +9,12 @@ import dev.millrace.engine.protocol.RequestBuffer;
 import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
-import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.TearDown;
 
 /**
  * Measures encoding replies into pooled buffers, including their return to the pool. Results are
  * per reply.
  */
-@SuppressWarnings("NullAway.Init")
 public class ReplyBenchmark extends Microbenchmark {
   private static final int BATCH = 64;
 
@@ -39,19 +37,10 @@ public class ReplyBenchmark extends Microbenchmark {
     }
   }
 
-  private Drain drain;
-  private ReplyPool pool;
-  private ReplyWriter replies;
-  private Region value;
-
-  /** Creates the pool and the writer. */
-  @Setup
-  public void prepare() {
-    drain = new Drain();
-    pool = new ReplyPool();
-    replies = new ReplyWriter(pool, drain);
-    value = Requests.offHeap(new byte[Requests.VALUE_BYTES]);
-  }
+  private final Drain drain = new Drain();
+  private final ReplyPool pool = new ReplyPool();
+  private final ReplyWriter replies = new ReplyWriter(pool, drain);
+  private final Region value = Requests.offHeap(new byte[Requests.VALUE_BYTES]);
 
   /** {@code +OK}, the reply to SET. */
   @Benchmark

@@ -17,6 +17,7 @@ import org.openjdk.jmh.annotations.TearDown;
  * Measures handing a batch from an I/O thread to the executor, both one batch at a time and in
  * bursts. The baseline is the JDK's bounded queue.
  */
+@SuppressWarnings("NullAway.Init")
 public class RequestRingBenchmark extends Microbenchmark {
   private static final int BURST = 64;
   private static final int CAPACITY = 4096;
@@ -24,11 +25,10 @@ public class RequestRingBenchmark extends Microbenchmark {
 
   /** The ring, with a consumer thread that acts as the executor. */
   @State(Scope.Benchmark)
-  @SuppressWarnings("NullAway.Init")
   public static class Ring {
-    private RequestRing ring;
-    private RequestBatch batch;
-    private Arrivals arrivals;
+    private final RequestRing ring = new RequestRing(Environment.SYSTEM, CAPACITY);
+    private final RequestBatch batch = new RequestBatch(new SpareRegions());
+    private final Arrivals arrivals = new Arrivals();
     private Thread consumer;
     private volatile boolean stopped;
     private long offered;
@@ -36,11 +36,7 @@ public class RequestRingBenchmark extends Microbenchmark {
     /** Starts the consumer. */
     @Setup
     public void start() {
-      ring = new RequestRing(Environment.SYSTEM, CAPACITY);
-      batch = new RequestBatch(new SpareRegions());
-      arrivals = new Arrivals();
-      stopped = false;
-      offered = 0;
+
       consumer = Thread.ofPlatform().name("executor").daemon(true).start(this::consume);
     }
 
@@ -82,23 +78,19 @@ public class RequestRingBenchmark extends Microbenchmark {
 
   /** The baseline, which uses an {@link ArrayBlockingQueue}. */
   @State(Scope.Benchmark)
-  @SuppressWarnings("NullAway.Init")
   public static class Queue {
     private static final Object END = new Object();
 
-    private ArrayBlockingQueue<Object> queue;
-    private Object batch;
-    private Arrivals arrivals;
+    private final ArrayBlockingQueue<Object> queue = new ArrayBlockingQueue<>(CAPACITY);
+    private final Object batch = new Object();
+    private final Arrivals arrivals = new Arrivals();
     private Thread consumer;
     private long offered;
 
     /** Starts the consumer. */
     @Setup
     public void start() {
-      queue = new ArrayBlockingQueue<>(CAPACITY);
-      batch = new Object();
-      arrivals = new Arrivals();
-      offered = 0;
+
       consumer = Thread.ofPlatform().name("executor").daemon(true).start(this::consume);
     }
 

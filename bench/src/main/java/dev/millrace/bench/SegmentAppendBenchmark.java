@@ -36,6 +36,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @BenchmarkMode(Mode.SingleShotTime)
 @Warmup(iterations = 8)
 @Measurement(iterations = 12)
+@SuppressWarnings("NullAway.Init")
 public class SegmentAppendBenchmark extends Microbenchmark {
   private static final int RECORDS = 1 << 18;
   private static final int ROUND = 64;
@@ -50,7 +51,6 @@ public class SegmentAppendBenchmark extends Microbenchmark {
 
   /** The command that every benchmark writes. */
   @State(Scope.Thread)
-  @SuppressWarnings("NullAway.Init")
   public static class Command {
     /** The point at which timing stops. */
     @Param({"WRITTEN", "DURABLE"})
@@ -73,7 +73,6 @@ public class SegmentAppendBenchmark extends Microbenchmark {
 
   /** Millrace's write path. */
   @State(Scope.Thread)
-  @SuppressWarnings("NullAway.Init")
   public static class Ours {
     private DiskStream stream;
 
@@ -92,7 +91,6 @@ public class SegmentAppendBenchmark extends Microbenchmark {
 
   /** The plain file baseline. */
   @State(Scope.Thread)
-  @SuppressWarnings("NullAway.Init")
   public static class PlainFile {
     private Path directory;
     private FileChannel channel;
@@ -108,19 +106,23 @@ public class SegmentAppendBenchmark extends Microbenchmark {
       round = ByteBuffer.allocateDirect((int) command.bytes.bytes() * ROUND);
     }
 
-    void writeAll() throws IOException {
-      while (round.hasRemaining()) {
-        if (channel.write(round) < 0) {
-          throw new IOException("nothing was written");
+    /** Writes all records, so many in each system call. */
+    long write(Command command, int recordsPerWrite) throws IOException {
+      ByteBuffer bytes = command.bytes.view();
+      for (int i = 0; i < RECORDS; i += recordsPerWrite) {
+        for (int record = 0; record < recordsPerWrite; record++) {
+          round.put(bytes.rewind());
         }
+        round.flip();
+        while (round.hasRemaining()) {
+          channel.write(round);
+        }
+        round.clear();
       }
-      round.clear();
-    }
-
-    void end(Command command) throws IOException {
       if (command.end == End.DURABLE) {
         channel.force(false);
       }
+      return channel.position();
     }
 
     /** Deletes the file. */
@@ -133,7 +135,6 @@ public class SegmentAppendBenchmark extends Microbenchmark {
 
   /** The Chronicle Queue baseline. */
   @State(Scope.Thread)
-  @SuppressWarnings("NullAway.Init")
   public static class Chronicle {
     private Path directory;
     private ChronicleQueue queue;
@@ -185,29 +186,14 @@ public class SegmentAppendBenchmark extends Microbenchmark {
   @Benchmark
   @OperationsPerInvocation(RECORDS)
   public long fileChannel(Command command, PlainFile file) throws IOException {
-    ByteBuffer bytes = command.bytes.view();
-    for (int i = 0; i < RECORDS; i++) {
-      file.round.put(bytes.rewind()).flip();
-      file.writeAll();
-    }
-    file.end(command);
-    return file.channel.position();
+    return file.write(command, 1);
   }
 
   /** Baseline: one write per 64 records. */
   @Benchmark
   @OperationsPerInvocation(RECORDS)
   public long fileChannelByRound(Command command, PlainFile file) throws IOException {
-    ByteBuffer bytes = command.bytes.view();
-    for (int i = 0; i < RECORDS; i++) {
-      file.round.put(bytes.rewind());
-      if (i % ROUND == ROUND - 1) {
-        file.round.flip();
-        file.writeAll();
-      }
-    }
-    file.end(command);
-    return file.channel.position();
+    return file.write(command, ROUND);
   }
 
   /** Baseline: appends each record to a Chronicle Queue as a separate entry. */

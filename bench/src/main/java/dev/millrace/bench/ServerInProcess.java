@@ -1,5 +1,6 @@
 package dev.millrace.bench;
 
+import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.PlainClient;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigFileException;
@@ -26,17 +27,8 @@ final class ServerInProcess {
   private final PlainClient client;
 
   ServerInProcess(String... directives) throws IOException, ConfigFileException {
-    List<String> arguments =
-        new ArrayList<>(
-            List.of(
-                "--bind",
-                "127.0.0.1",
-                "--port",
-                Integer.toString(ServerProcess.freePort()),
-                "--dir",
-                directory.toString(),
-                "--save",
-                ""));
+    List<String> arguments = new ArrayList<>(List.of("--dir", directory.toString(), "--save", ""));
+    arguments.addAll(Contender.words("--bind 127.0.0.1 --port " + ServerProcess.freePort()));
     arguments.addAll(List.of(directives));
     Plugins plugins = new Plugins(List.of());
     Config config = new Config();
@@ -53,10 +45,6 @@ final class ServerInProcess {
 
   PlainClient client() {
     return client;
-  }
-
-  long offset() throws IOException {
-    return client.info("replication", "master_repl_offset");
   }
 
   void stop() throws IOException, InterruptedException {

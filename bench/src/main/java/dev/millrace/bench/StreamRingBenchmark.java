@@ -23,16 +23,10 @@ public class StreamRingBenchmark extends Microbenchmark {
   private static final long IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private StreamRing ring;
-  private Arrivals arrivals;
+  private final Arrivals arrivals = new Arrivals();
   private long offset;
 
-  private static final class Follower implements EventHandler<StreamEvent> {
-    private final Arrivals arrivals;
-
-    Follower(Arrivals arrivals) {
-      this.arrivals = arrivals;
-    }
-
+  private record Follower(Arrivals arrivals) implements EventHandler<StreamEvent> {
     @Override
     public void onEvent(StreamEvent event, long sequence, boolean endOfBatch) {
       if (endOfBatch) {
@@ -44,8 +38,7 @@ public class StreamRingBenchmark extends Microbenchmark {
   /** Starts a ring with one consumer. */
   @Setup
   public void start() {
-    offset = 0;
-    arrivals = new Arrivals();
+
     ring =
         new StreamRing(
             Environment.SYSTEM, CAPACITY, (thread, event, failure) -> failure.printStackTrace());

@@ -39,9 +39,4 @@ public record ScriptRun(int status, String report, String progress) {
     assertThat(report).contains("Incomplete");
     return report;
   }
-
-  public void assertRejected(String message) {
-    assertThat(status).as("%s", progress).isEqualTo(ExitCode.USAGE);
-    assertThat(progress).contains(message, "Usage: bench/");
-  }
 }

@@ -31,7 +31,7 @@ final class Report {
   private final List<Row> replicated = new ArrayList<>();
 
   Report(Lineup lineup) {
-    this.servers = Lineup.titles(lineup.all());
+    this.servers = lineup.titles();
     this.rated = lineup.ratedTitles();
   }
 

@@ -6,7 +6,6 @@ import dev.millrace.bench.commands.Workload.Kind;
 import dev.millrace.bench.comparison.ChartFile;
 import dev.millrace.bench.comparison.Comparison;
 import dev.millrace.bench.comparison.ComparisonCommand;
-import dev.millrace.bench.comparison.Lineup;
 import dev.millrace.bench.comparison.Resources;
 import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.servers.ClusterNodes;
@@ -54,7 +53,7 @@ public final class CommandsRun extends ComparisonCommand {
     require(!selected.isEmpty(), "--only: no row contains '" + only + "'");
     require(rounds >= 1, "--rounds must be at least 1");
     require(!lineup.ratedTitles().isEmpty(), "a comparison needs at least two servers");
-    results = new Results(Lineup.titles(lineup.all()));
+    results = new Results(lineup.titles());
   }
 
   @Override
@@ -89,22 +88,17 @@ public final class CommandsRun extends ComparisonCommand {
           new Measurement(
               servers, lineup.peerTitles(), rounds, Time.nanos(seconds), Time.nanos(warmupSeconds));
       for (Kind kind : Kind.values()) {
-        measure(measurement, workloads.stream().filter(each -> each.kind() == kind).toList());
+        List<Workload> ofKind = workloads.stream().filter(each -> each.kind() == kind).toList();
+        if (!ofKind.isEmpty()) {
+          measure(measurement, kind, ofKind);
+        }
       }
     }
   }
 
-  /**
-   * Resets the dataset, and then measures the workloads. All of them must belong to the same
-   * category.
-   */
-  private void measure(Measurement measurement, List<Workload> workloads)
+  /** Resets the dataset, and then measures the workloads of one kind. */
+  private void measure(Measurement measurement, Kind kind, List<Workload> workloads)
       throws IOException, InterruptedException {
-
-    if (workloads.isEmpty()) {
-      return;
-    }
-    Kind kind = workloads.getFirst().kind();
     for (RunningServer server : measurement.servers().values()) {
       server.call("FLUSHALL SYNC");
       if (kind.usesDataset()) {

@@ -44,58 +44,48 @@ public final class Canvas {
 
   /** Draws a titled panel, whose content has its own origin. */
   public void panel(int left, int top, String title, Runnable content) {
-    svg.append(format("<g transform=\"translate(%d %d)\">\n", left, top));
+    add("<g transform='translate(%d %d)'>", left, top);
     bold(MARGIN, LINE_HEIGHT + 4, GRAY, title);
     content.run();
     svg.append("</g>\n");
   }
 
   public void gridLine(int left, double y, int width, String label) {
-    svg.append(
-        format(
-            "<path d=\"M%d %.1fh%d\" stroke=\"%s\" stroke-opacity=\"0.3\"/>\n",
-            left, y, width, GRAY));
+    add("<path d='M%d %.1fh%d' stroke='%s' stroke-opacity='0.3'/>", left, y, width, GRAY);
     text(left - 6, y + 4, "end", label);
   }
 
   /** Draws a thin line, given as SVG path data. */
   public void line(String path) {
-    svg.append(format("<path d=\"%s\" stroke=\"%s\"/>\n", path, GRAY));
+    add("<path d='%s' stroke='%s'/>", path, GRAY);
   }
 
   /** Draws a wide line with a tooltip. */
   public void line(String path, double width, String color, String tooltip) {
     String element =
         "<path d=\"%s\" stroke=\"%s\" stroke-width=\"%.1f\"><title>%s</title></path>\n";
-    svg.append(format(element, path, color, width, escaped(tooltip)));
+    add(element, path, color, width, escaped(tooltip));
   }
 
   public void bar(int contender, int left, int top, double width, int height) {
-    svg.append(
-        format(
-            "<rect x=\"%d\" y=\"%d\" width=\"%.1f\" height=\"%d\" fill=\"%s\"/>\n",
-            left, top, width, height, color(contender)));
+    add(
+        "<rect x='%d' y='%d' width='%.1f' height='%d' fill='%s'/>",
+        left, top, width, height, color(contender));
   }
 
   public void dot(int contender, double x, double y) {
-    svg.append(
-        format(
-            "<circle cx=\"%.1f\" cy=\"%.1f\" r=\"3.2\" fill=\"%s\"/>\n", x, y, color(contender)));
+    add("<circle cx='%.1f' cy='%.1f' r='3.2' fill='%s'/>", x, y, color(contender));
   }
 
   public void polyline(int contender, String vertices) {
-    svg.append(
-        format(
-            "<polyline points=\"%s\" fill=\"none\" stroke=\"%s\" stroke-width=\"2.2\" stroke-dasharray=\"%s\"/>\n",
-            vertices, color(contender), DASHES.get(contender % DASHES.size())));
+    add(
+        "<polyline points='%s' fill='none' stroke='%s' stroke-width='2.2' stroke-dasharray='%s'/>",
+        vertices, color(contender), DASHES.get(contender % DASHES.size()));
   }
 
   public void text(double x, double y, String anchor, String text) {
     if (!text.isEmpty()) {
-      svg.append(
-          format(
-              "<text x=\"%.1f\" y=\"%.1f\" text-anchor=\"%s\">%s</text>\n",
-              x, y, anchor, escaped(text)));
+      add("<text x='%.1f' y='%.1f' text-anchor='%s'>%s</text>", x, y, anchor, escaped(text));
     }
   }
 
@@ -114,10 +104,9 @@ public final class Canvas {
   }
 
   private void bold(int x, int y, String color, String text) {
-    svg.append(
-        format(
-            "<text x=\"%d\" y=\"%d\" font-size=\"14\" font-weight=\"bold\" fill=\"%s\">%s</text>\n",
-            x, y, color, escaped(text)));
+    add(
+        "<text x='%d' y='%d' font-size='14' font-weight='bold' fill='%s'>%s</text>",
+        x, y, color, escaped(text));
   }
 
   /** A server has the same color in every chart. */
@@ -133,5 +122,10 @@ public final class Canvas {
 
   private static String escaped(String text) {
     return text.replace("&", "&amp;").replace("<", "&lt;");
+  }
+
+  /** Adds an element. Its template has single quotes for double ones. */
+  private void add(String template, Object... values) {
+    svg.append(format(template.replace('\'', '"'), values)).append('\n');
   }
 }

@@ -57,6 +57,10 @@ public record Lineup(List<Contender> ours, List<Contender> others, List<Contende
     return titles(all()).stream().filter(title -> !peerTitles().contains(title)).toList();
   }
 
+  public List<String> titles() {
+    return titles(all());
+  }
+
   public static List<String> titles(List<Contender> contenders) {
     return contenders.stream().map(Contender::title).toList();
   }

@@ -103,7 +103,7 @@ public final class LineupOptions {
     }
     // Remove duplicates, because --redis-server may name the same binary as redis8 or valkey9.
     Lineup lineup = new Lineup(ours, others, peers.stream().distinct().toList());
-    List<String> titles = Lineup.titles(lineup.all());
+    List<String> titles = lineup.titles();
     if (Set.copyOf(titles).size() < titles.size()) {
       throw new IllegalArgumentException("two contenders have the same title: " + titles);
     }

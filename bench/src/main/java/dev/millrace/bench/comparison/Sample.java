@@ -3,6 +3,7 @@ package dev.millrace.bench.comparison;
 import dev.millrace.bench.load.Run;
 import dev.millrace.bench.servers.ThreadTimes;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * The measurements of one load run against one server.
@@ -31,19 +32,13 @@ public record Sample(Run run, Map<String, Long> threadNanos) {
     return compilerMicros() > IDLE_COMPILER_SHARE_MAX * cpuMicros();
   }
 
-  public double threadMicros(String thread) {
-    return microsPerRequest(threadNanos.getOrDefault(thread, 0L));
-  }
-
   public boolean hasCompiler() {
     return threadNanos.keySet().stream().anyMatch(ThreadTimes::isCompiler);
   }
 
   double compilerMicros() {
-    return threadNanos.keySet().stream()
-        .filter(ThreadTimes::isCompiler)
-        .mapToDouble(this::threadMicros)
-        .sum();
+    Stream<String> compilers = threadNanos.keySet().stream().filter(ThreadTimes::isCompiler);
+    return microsPerRequest(compilers.mapToLong(name -> threadNanos.getOrDefault(name, 0L)).sum());
   }
 
   public double generatorMicros() {

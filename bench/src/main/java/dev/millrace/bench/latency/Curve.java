@@ -6,7 +6,6 @@ import static dev.millrace.bench.servers.Time.nanos;
 import dev.millrace.bench.comparison.ChartFile;
 import dev.millrace.bench.comparison.Comparison;
 import dev.millrace.bench.comparison.Figure;
-import dev.millrace.bench.comparison.Lineup;
 import dev.millrace.bench.comparison.Resources;
 import dev.millrace.bench.load.Form;
 import dev.millrace.bench.load.LoadGenerator;
@@ -97,14 +96,14 @@ final class Curve extends LatencyCommand {
       }
       notes.add(turns.describe());
     }
-    chart.write(() -> LatencyChart.svg(points, Lineup.titles(lineup.all())));
+    chart.write(() -> LatencyChart.svg(points, lineup.titles()));
   }
 
   private void notePersistence(List<Entrant> entrants) throws IOException {
     List<String> with = new ArrayList<>();
     List<String> without = new ArrayList<>();
     for (Entrant entrant : entrants) {
-      boolean hasAof = entrant.admin().info("persistence", "aof_enabled") == 1;
+      boolean hasAof = entrant.admin.info("persistence", "aof_enabled") == 1;
       (hasAof ? with : without).add(entrant.title());
     }
     notes.add(

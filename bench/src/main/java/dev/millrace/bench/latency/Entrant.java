@@ -37,9 +37,9 @@ final class Entrant implements Saver, Closeable {
    */
   private static final long SETTLE_MILLIS = 2;
 
-  private final RunningServer server;
-  private final ProcessFacts process;
-  private final PlainClient admin;
+  final RunningServer server;
+  final ProcessFacts process;
+  final PlainClient admin;
   private final NativeLoad load;
 
   /** Takes ownership of the load generator, but not of the server. */
@@ -53,22 +53,6 @@ final class Entrant implements Saver, Closeable {
   @Override
   public String title() {
     return server.title();
-  }
-
-  RunningServer server() {
-    return server;
-  }
-
-  ProcessFacts process() {
-    return process;
-  }
-
-  PlainClient admin() {
-    return admin;
-  }
-
-  String generatorIo() {
-    return load.title();
   }
 
   @Override

@@ -93,7 +93,7 @@ final class FirstSeconds extends LatencyCommand {
   private void measure(MeasuredServer server, String event, LoadGenerator generator, Path keyFile)
       throws IOException, InterruptedException {
     try (NativeLoad load = generator.connect(server.port(), TRAFFIC, keyFile)) {
-      setGeneratorIo(load.title());
+      generatorIo = load.title();
       Run.Percentiles first = load.runAtRate(nanos(seconds), perSecond, 1).latency();
       progress.println("measuring " + server.name() + " after " + event);
       load.runAtRate(nanos(laterSeconds), perSecond, 2);

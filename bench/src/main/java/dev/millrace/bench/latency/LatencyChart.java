@@ -39,10 +39,11 @@ final class LatencyChart {
 
   private String draw() {
     int top = chart.legend();
-    panel(0, top, Figure.P50, "Median latency (p50)");
-    panel(PANEL_WIDTH, top, Figure.P99, "p99 latency");
-    panel(0, top + PANEL_HEIGHT, Figure.P999, "p99.9 latency");
-    panel(PANEL_WIDTH, top + PANEL_HEIGHT, Figure.CPU_SHARE, "CPU time, in percent of a core");
+    int below = top + PANEL_HEIGHT;
+    chart.panel(0, top, "Median latency (p50)", () -> plot(Figure.P50));
+    chart.panel(PANEL_WIDTH, top, "p99 latency", () -> plot(Figure.P99));
+    chart.panel(0, below, "p99.9 latency", () -> plot(Figure.P999));
+    chart.panel(PANEL_WIDTH, below, "CPU time, in percent of a core", () -> plot(Figure.CPU_SHARE));
     boolean hasShares = points.stream().anyMatch(point -> !point.level().share().isEmpty());
     String loads = hasShares ? ", and in percent of the best peer's maximum" : "";
     return chart.finish(
@@ -53,15 +54,14 @@ final class LatencyChart {
             + ". Lower is better; latency is on a logarithmic scale.");
   }
 
-  private void panel(int left, int top, Figure figure, String title) {
-    chart.panel(left, top, title, () -> plot(figure));
-  }
-
   private void plot(Figure figure) {
     List<Point> shown = points.stream().filter(point -> point.has(figure)).toList();
     if (!shown.isEmpty()) {
       Axis axis = axis(shown, figure);
-      grid(axis, figure);
+      for (double tick : axis.ticks()) {
+        String label = figure == Figure.CPU_SHARE ? plain(tick) + " %" : duration(tick);
+        chart.gridLine(PLOT_LEFT, y(axis, tick), PLOT_WIDTH, label);
+      }
       for (int i = 0; i < shown.size(); i++) {
         Point point = shown.get(i);
         int y = PLOT_TOP + PLOT_HEIGHT + LINE_HEIGHT + 2;
@@ -84,16 +84,6 @@ final class LatencyChart {
     return figure == Figure.CPU_SHARE
         ? Axis.linear(values.getMax())
         : Axis.logarithmic(values.getMin(), values.getMax());
-  }
-
-  private void grid(Axis axis, Figure figure) {
-    for (double tick : axis.ticks()) {
-      chart.gridLine(
-          PLOT_LEFT,
-          y(axis, tick),
-          PLOT_WIDTH,
-          figure == Figure.CPU_SHARE ? plain(tick) + " %" : duration(tick));
-    }
   }
 
   private void series(int contender, List<Point> shown, Figure figure, Axis axis) {

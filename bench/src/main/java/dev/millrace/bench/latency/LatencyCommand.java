@@ -9,6 +9,7 @@ import dev.millrace.bench.comparison.Resources;
 import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.load.KeyDraw;
 import dev.millrace.bench.load.LoadGenerator;
+import dev.millrace.bench.load.NativeLoad;
 import dev.millrace.bench.load.Traffic;
 import dev.millrace.bench.servers.Contender;
 import java.io.IOException;
@@ -47,7 +48,8 @@ public abstract sealed class LatencyCommand extends ComparisonCommand
   @Option(names = "--seed", description = "Seed of the servers' order, the arrivals and the keys.")
   long seed = 2026;
 
-  private String generatorIo = "none";
+  /** How the generator does its I/O, for the report. */
+  String generatorIo = "none";
 
   LatencyCommand() {
     super("millrace", "epoll", "redis8", "valkey9");
@@ -106,19 +108,12 @@ public abstract sealed class LatencyCommand extends ComparisonCommand
     try {
       server.fill(generator, keys, traffic.valueBytes());
       Path keyFile = generator.drawKeys(keys, KeyDraw.uniform(keys, new SplittableRandom(seed)));
-      Entrant entrant =
-          resources.add(
-              new Entrant(server, generator.connect(server.plainPort(), traffic, keyFile)));
-      setGeneratorIo(entrant.generatorIo());
-      return entrant;
+      NativeLoad load = generator.connect(server.plainPort(), traffic, keyFile);
+      generatorIo = load.title();
+      return resources.add(new Entrant(server, load));
     } catch (IOException e) {
       throw server.explain(e);
     }
-  }
-
-  /** Records the generator's I/O mode for the report. */
-  void setGeneratorIo(String io) {
-    generatorIo = io;
   }
 
   void startBusyLoop(Resources resources) throws IOException {

@@ -21,7 +21,7 @@ record LatencyTables(Lineup lineup, List<Point> points) {
   private static final String RATIOS_HEAD = "load | server | p50 | p99 | p99.9 | CPU";
 
   String markdown() {
-    List<String> all = Lineup.titles(lineup.all());
+    List<String> all = lineup.titles();
     StringBuilder text =
         new StringBuilder(
             table(
@@ -56,7 +56,7 @@ record LatencyTables(Lineup lineup, List<Point> points) {
 
   /** Progress output: one line per load level and server. */
   List<String> summary() {
-    return rows(Lineup.titles(lineup.all()), LatencyTables::medians);
+    return rows(lineup.titles(), LatencyTables::medians);
   }
 
   private List<String> rows(List<String> titles, BiFunction<Point, String, String> cells) {

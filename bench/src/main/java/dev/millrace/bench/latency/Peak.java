@@ -46,9 +46,9 @@ final class Peak extends LatencyCommand {
       return new Work(
           saves.rewrites(),
           saves.snapshots(),
-          entrant.admin().info("stats", "sync_full"),
-          entrant.process().diskWriteBytes(),
-          entrant.process().cancelledWriteBytes());
+          entrant.admin.info("stats", "sync_full"),
+          entrant.process.diskWriteBytes(),
+          entrant.process.cancelledWriteBytes());
     }
 
     Work since(Work earlier) {
@@ -126,20 +126,20 @@ final class Peak extends LatencyCommand {
       Entrant entrant =
           startEntrant(contender, settings(contender), generator, TRAFFIC, keys, resources);
       String replica = lineup.replicaProgram(contender, lineupOptions.redisServer());
-      entrant.server().attachReplica(replica, machine.serverPrefix());
-      entrant.server().awaitReplicas();
+      entrant.server.attachReplica(replica, machine.serverPrefix());
+      entrant.server.awaitReplicas();
       entrant.warmUpAtRate(warmupNanos(), perSecond);
       // Rewrite the AOF first, so that every server starts from the same state regardless of its
       // warm-up.
       entrant.awaitNoSave();
-      entrant.admin().call("BGREWRITEAOF");
-      entrant.server().awaitReplicas();
+      entrant.admin.call("BGREWRITEAOF");
+      entrant.server.awaitReplicas();
       Work before = Work.of(entrant);
       startBusyLoop(resources);
       progress.println("measuring " + contender.title());
       Sample sample = entrant.atRateFromNow(nanos(seconds), perSecond, Long.hashCode(seed));
       Work work = Work.of(entrant).since(before);
-      entrant.server().awaitReplicas();
+      entrant.server.awaitReplicas();
       return new Result(contender.title(), sample, work);
     }
   }
@@ -192,7 +192,7 @@ final class Peak extends LatencyCommand {
   }
 
   private String diskTable(Lineup measured) {
-    List<String> titles = Lineup.titles(measured.all());
+    List<String> titles = measured.titles();
     double best =
         results.stream()
             .filter(result -> measured.peerTitles().contains(result.title))

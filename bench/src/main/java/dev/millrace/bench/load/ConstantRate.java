@@ -16,7 +16,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
-import org.HdrHistogram.Histogram;
 
 /**
  * An open-loop load generator with a fixed request rate. Latency is measured from each request's
@@ -74,35 +73,14 @@ public final class ConstantRate {
   }
 
   /**
-   * Sends {@code total} requests at the given rate, round-robin over the connections.
-   *
-   * @throws IOException if the server closes a connection or does not reply for 30 s
-   */
-  public Measured run(long total, double perSecond) throws IOException, InterruptedException {
-    Histogram latency = Measured.newHistogram();
-    return run(total, perSecond, () -> false, latency, latency::recordValue);
-  }
-
-  /**
-   * Sends up to {@code requestsMax} requests, or until stopped, and reports each latency as it is
-   * measured.
+   * Sends up to {@code requestsMax} requests, round-robin over the connections, and returns their
+   * number.
    *
    * @param ended the stop condition, checked by the sender thread before each request
    * @param micros receives the latencies on the calling thread
-   * @return the number of replies received
    * @throws IOException if the server closes a connection or does not reply for 30 s
    */
   public long run(long requestsMax, double perSecond, BooleanSupplier ended, LongConsumer micros)
-      throws IOException, InterruptedException {
-    return run(requestsMax, perSecond, ended, Measured.newHistogram(), micros).requests();
-  }
-
-  private Measured run(
-      long requestsMax,
-      double perSecond,
-      BooleanSupplier ended,
-      Histogram latency,
-      LongConsumer micros)
       throws IOException, InterruptedException {
     List<Client> clients = new ArrayList<>();
     try (Selector selector = Selector.open();
@@ -128,9 +106,9 @@ public final class ConstantRate {
               }
             });
         long total = receive(selector, clients, micros, sender);
-        long nanos = System.nanoTime() - start;
+
         sender.get();
-        return new Measured(total, nanos, latency);
+        return total;
       } catch (ExecutionException e) {
         throw new IOException("sending failed", e.getCause());
       } finally {

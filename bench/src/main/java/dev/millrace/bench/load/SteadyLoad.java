@@ -6,6 +6,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.LongConsumer;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.SingleWriterRecorder;
 
@@ -24,27 +25,17 @@ public final class SteadyLoad implements AutoCloseable {
   private final Future<Long> running;
   private volatile boolean ended;
 
-  /**
-   * Starts the load.
-   *
-   * @param requestsMax the maximum number of requests, so that it cannot run forever
-   */
-  public SteadyLoad(ConstantRate load, double perSecond, long requestsMax) {
+  /** Starts the load. */
+  public SteadyLoad(ConstantRate load, double perSecond) {
     // Clamp to the histogram's maximum.
-    running =
-        thread.submit(() ->
-            load.run(
-                requestsMax,
-                perSecond,
-                () -> ended,
-                micros -> recorder.recordValue(Math.min(micros, MICROS_MAX))));
+    LongConsumer record = micros -> recorder.recordValue(Math.min(micros, MICROS_MAX));
+    running = thread.submit(() -> load.run(Long.MAX_VALUE, perSecond, () -> ended, record));
   }
 
   /**
    * Returns the latencies in microseconds since the previous call, or since the start.
    *
-   * @throws IOException if the load stopped before {@link #close}, because it failed or reached its
-   *     request limit
+   * @throws IOException if the load has failed
    */
   public Histogram latencies() throws IOException, InterruptedException {
     if (running.isDone()) {

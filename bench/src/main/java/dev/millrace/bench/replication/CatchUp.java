@@ -26,7 +26,6 @@ import java.util.Locale;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.SplittableRandom;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -168,12 +167,10 @@ final class CatchUp extends ReplicaComparison {
   private <T extends Enum<T>> List<T> chosen(Class<T> type, List<T> defaults) {
     List<T> all = new ArrayList<>();
     for (String name : only) {
-      Stream<T> known =
-          EnumSet.allOf(type).stream().filter(each -> each.name().equalsIgnoreCase(name));
-      all.add(
-          known
-              .findAny()
-              .orElseThrow(() -> new IllegalArgumentException("--only: no load " + name)));
+      List<T> known =
+          EnumSet.allOf(type).stream().filter(each -> each.name().equalsIgnoreCase(name)).toList();
+      require(!known.isEmpty(), "--only: no load " + name);
+      all.addAll(known);
     }
     return all.isEmpty() ? defaults : all;
   }

@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -168,8 +167,7 @@ final class CompressedLinks extends ReplicationCommand {
     progress.println(format("writing %,d bytes while the replica is away", streamBytes()));
     shop.write(client, streamBytes());
     replica.resume();
-    table.seconds(
-        "catch-up: time, with the reconnect, s", OptionalLong.of(awaitCaughtUp(replica, client)));
+    table.decimal("catch-up: time, with the reconnect, s", awaitCaughtUp(replica, client) / 1e9);
     table.megabytes("catch-up: received, MB", replica.receivedBytes() - received);
   }
 

@@ -1,12 +1,14 @@
 package dev.millrace.bench.replication;
 
 import dev.millrace.bench.comparison.Markdown;
+import dev.millrace.bench.comparison.Resources;
 import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.load.Form;
 import dev.millrace.bench.load.KeyDraw;
 import dev.millrace.bench.load.LoadGenerator;
 import dev.millrace.bench.load.NativeLoad;
 import dev.millrace.bench.load.Traffic;
+import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.Replica;
 import dev.millrace.bench.servers.Time;
@@ -56,16 +58,14 @@ final class Delay extends ReplicaComparison {
 
   @Override
   protected void measure() throws IOException, InterruptedException {
-    try (LoadGenerator generator = new LoadGenerator("cc", LoadGenerator.Io.EPOLL, false)) {
-      inTurn(
-          lineup.all(),
-          (each, resources) ->
-              measure(startOnVolume(each, BENCHMARK_SETTINGS, resources), generator));
-    }
+    inTurn(lineup.all(), this::measure);
   }
 
-  private void measure(RunningServer master, LoadGenerator generator)
+  private void measure(Contender contender, Resources resources)
       throws IOException, InterruptedException {
+    RunningServer master = startOnVolume(contender, BENCHMARK_SETTINGS, resources);
+    LoadGenerator generator = new LoadGenerator("cc", LoadGenerator.Io.EPOLL, false);
+    resources.add(generator::close);
     Path keys = generator.drawKeys(KEYS, KeyDraw.uniform(KEYS));
     MeasuredServer server = master.startEmpty();
     try (Replica _ = master.attach(server);

@@ -36,7 +36,7 @@ final class LoadedDataset {
     String value = ValueDraw.incompressible(valueBytes);
     ConstantRate sets =
         new ConstantRate(server.plainPort(), connections, Form.SET, value, KeyDraw.uniform(keys()));
-    return new SteadyLoad(sets, rate, Long.MAX_VALUE);
+    return new SteadyLoad(sets, rate);
   }
 
   /** Returns the latencies of the undisturbed seconds, which begin after {@code leadSeconds}. */

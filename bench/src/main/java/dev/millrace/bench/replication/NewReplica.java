@@ -76,7 +76,7 @@ final class NewReplica extends ReplicaComparison {
       try (Replica _ = master.attach(server)) {
         master.requireSameKeyCount(server);
         table.decimal(row + "caught up after, s", (System.nanoTime() - start) / 1e9);
-        // A fork's CPU time is counted only once its parent has reaped it.
+        // The work that follows the sync counts too.
         Time.settle();
         table.decimal(row + "master's CPU time, s", cpuSeconds(master.process()) - masterBefore);
         table.decimal(row + "own CPU time, s", cpuSeconds(server) - replicaBefore);
@@ -85,6 +85,6 @@ final class NewReplica extends ReplicaComparison {
   }
 
   private static double cpuSeconds(MeasuredServer server) throws IOException {
-    return (server.facts().cpuMicros() + server.facts().endedChildrenMicros()) / 1e6;
+    return server.facts().cpuMicrosWithChildren() / 1e6;
   }
 }

@@ -104,7 +104,8 @@ final class OutageUnderLoad {
         more.megabytes(
             "the backlog's memory, MB", client.info("memory", "mem_replication_backlog"));
         more.megabytes("the master's files, MB", master.process().diskBytes());
-        more.megabytes("the master's resident memory, MB", memory.restart().residentBytes());
+        more.megabytes("the master's resident memory, MB", master.facts().residentBytes());
+        memory.restart();
         Time.settle();
         Figures run =
             outage.end(_ -> {

@@ -41,7 +41,7 @@ final class PeakResults {
   /** The loads that every server of the lineup has run. */
   List<PeakLoad> comparedLoads() {
     return runs.keySet().stream()
-        .filter(load -> runs(load).keySet().containsAll(Lineup.titles(lineup.all())))
+        .filter(load -> runs(load).keySet().containsAll(lineup.titles()))
         .toList();
   }
 
@@ -53,7 +53,7 @@ final class PeakResults {
 
   /** Whether a ratio of this load rests on disturbed runs. */
   boolean isDisturbed(PeakLoad load) {
-    return Lineup.titles(lineup.all()).stream()
+    return lineup.titles().stream()
         .anyMatch(server -> runs(load, server).stream().allMatch(PeakRun::isDisturbed));
   }
 

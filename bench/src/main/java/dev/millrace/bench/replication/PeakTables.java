@@ -4,7 +4,6 @@ import static dev.millrace.bench.comparison.Markdown.cells;
 
 import dev.millrace.bench.comparison.BarChart;
 import dev.millrace.bench.comparison.Digits;
-import dev.millrace.bench.comparison.Lineup;
 import dev.millrace.bench.comparison.Markdown;
 import dev.millrace.bench.comparison.Quartiles;
 import dev.millrace.bench.comparison.RatioSummary;
@@ -154,7 +153,7 @@ record PeakTables(PeakResults results) {
   }
 
   private List<String> servers() {
-    return Lineup.titles(results.lineup.all());
+    return results.lineup.titles();
   }
 
   private List<String> rated() {

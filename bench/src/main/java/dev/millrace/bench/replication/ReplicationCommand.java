@@ -53,9 +53,7 @@ abstract class ReplicationCommand extends ComparisonCommand {
   final void fill(RunningServer server, long keys, int valueBytes) throws IOException {
     progress.println(format("%s: writing %,d keys", server.title(), keys));
     server.client().fill(keys, ValueDraw.incompressible(valueBytes));
-    if (Long.parseLong(server.client().call("DBSIZE")) != keys) {
-      throw new IOException(server.title() + " does not have the keys that were written");
-    }
+    server.client().requireKeyCount(keys);
   }
 
   /** Clients that overwrite random keys at full speed. */

@@ -20,7 +20,8 @@ public final class ReplicationRuns {
     addPreset(
         root,
         "apply",
-        "--writes=2000000 --keys=100000 --value-bytes=64 --only=set --stock-master=true --rounds=5 --contenders=millrace,redis7");
+        "--writes=2000000 --keys=100000 --value-bytes=64 --only=set --stock-master=true"
+            + " --rounds=5 --contenders=millrace,redis7");
     addPreset(root, "race", "--writes=2000000 --keys=5000000 --value-bytes=64");
     addPreset(root, "outage", "--seconds=600 --rounds=1 --contenders=millrace,redis7");
     Stream.of(

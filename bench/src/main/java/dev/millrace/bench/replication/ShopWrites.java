@@ -71,25 +71,10 @@ final class ShopWrites {
       return PlainClient.command(
           "ZINCRBY", "trending:" + any(LOCALES, random), "1", sku(skewed(5000, 2)));
     }
-    return PlainClient.command(
-        "XADD",
-        "events:" + random.nextInt(16),
-        "MAXLEN",
-        "~",
-        "10000",
-        "*",
-        "id",
-        uuid(random),
-        "type",
-        any(EVENTS, random),
-        "user",
-        Integer.toString(random.nextInt(1 << 24)),
-        "path",
-        page(),
-        "ts",
-        Long.toString(nowMillis()),
-        "ms",
-        Integer.toString(random.nextInt(512)));
+    String event = "XADD events:" + random.nextInt(16) + " MAXLEN ~ 10000 * id " + uuid(random);
+    event += " type " + any(EVENTS, random) + " user " + random.nextInt(1 << 24);
+    event += " path " + page() + " ts " + nowMillis() + " ms " + random.nextInt(512);
+    return PlainClient.command(event.split(" ", -1));
   }
 
   /** The SET command for the given session. */

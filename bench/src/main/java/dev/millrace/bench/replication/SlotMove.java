@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.PrimitiveIterator;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -142,12 +143,8 @@ final class SlotMove extends ReplicationCommand {
     String value = ValueDraw.incompressible(valueBytes);
     PrimitiveIterator.OfLong numbers =
         LongStream.iterate(0, i -> i + 1).filter(i -> moves("key:" + i)).iterator();
-    String hash =
-        "hash:"
-            + LongStream.iterate(0, i -> i + 1)
-                .filter(i -> moves("hash:" + i))
-                .findFirst()
-                .orElseThrow();
+    Stream<String> names = Stream.iterate(0, i -> i + 1).map(i -> "hash:" + i);
+    String hash = names.filter(this::moves).findFirst().orElseThrow();
     try (PlainClient client = new PlainClient(source.port())) {
       client.fill(keys(), i -> PlainClient.command("SET", "key:" + numbers.nextLong(), value));
       client.fill(hashFields, i -> PlainClient.command("HSET", hash, "field:" + i, "value:" + i));

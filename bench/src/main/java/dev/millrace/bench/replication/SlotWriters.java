@@ -80,12 +80,14 @@ final class SlotWriters implements AutoCloseable {
     abandoned = true;
     running.close();
     for (Client client : clients) {
-      client.close();
+      for (PlainClient link : client.links.values()) {
+        link.close();
+      }
     }
   }
 
   /** One client, with a connection to each node. */
-  private final class Client implements PacedClients.Exchange, AutoCloseable {
+  private final class Client implements PacedClients.Exchange {
     private final int number;
     private final SplittableRandom random;
     private final Map<Integer, PlainClient> links = new HashMap<>();
@@ -225,13 +227,6 @@ final class SlotWriters implements AutoCloseable {
         reply = String.join("", exchange(portOf(key), command));
       }
       return reply;
-    }
-
-    @Override
-    public void close() throws IOException {
-      for (PlainClient link : links.values()) {
-        link.close();
-      }
     }
   }
 }

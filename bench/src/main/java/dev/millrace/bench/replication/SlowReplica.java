@@ -92,7 +92,7 @@ final class SlowReplica extends ReplicationCommand {
             overwrites(master, pipeline, keys, valueBytes).run(writesMax, Time.nanos(seconds));
         OptionalLong lag = replica.lagBytes(client);
         progress.println("waiting for the replica to catch up");
-        OptionalLong catchUpNanos = replica.awaitCaughtUp(client, Time.nanos(catchUpSeconds));
+        OptionalLong nanos = replica.awaitCaughtUp(client, Time.nanos(catchUpSeconds));
         table.count("writes done", load.requests());
         table.count("writes/s", Math.round(load.requestsPerSecond()));
         table.count("full syncs", client.info("stats", "sync_full"));
@@ -102,7 +102,8 @@ final class SlowReplica extends ReplicationCommand {
             "replica lag when the writes end, MB",
             lag.isPresent() ? format("%,.1f", lag.getAsLong() / 1e6) : "has no dataset yet");
         table.megabytes("total received by the replica, MB", replica.receivedBytes());
-        table.seconds("time to catch up after that, s", catchUpNanos);
+        String waited = nanos.isPresent() ? format("%,.2f", nanos.getAsLong() / 1e9) : "never";
+        table.put("time to catch up after that, s", waited);
         table.put(memory.growth());
       }
     }

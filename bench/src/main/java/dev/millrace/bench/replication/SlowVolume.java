@@ -79,11 +79,6 @@ final class SlowVolume extends ReplicationCommand {
   }
 
   @Override
-  protected String report() {
-    return table.markdown(heading());
-  }
-
-  @Override
   protected void measure() throws IOException, InterruptedException {
     try (ThrottledVolume volume = new ThrottledVolume(compiler)) {
       for (Contender contender : lineup.all()) {
@@ -187,33 +182,34 @@ final class SlowVolume extends ReplicationCommand {
   }
 
   private void reportLosses(List<WritePeak.Outcome> peaks) {
-    table.put(
-        "acknowledged writes lost by each kill -9",
-        peaks.stream().map(peak -> format("%,d", peak.lost())).collect(Collectors.joining("; ")));
-    table.put(
-        "from the first to the last lost write, ms",
-        peaks.stream()
-            .map(peak -> format("%,.1f", peak.lostNanos() / 1e6))
-            .collect(Collectors.joining("; ")));
+    List<String> lost = peaks.stream().map(peak -> format("%,d", peak.lost())).toList();
+    List<String> ms = peaks.stream().map(peak -> format("%,.1f", peak.lostNanos() / 1e6)).toList();
+    table.put("acknowledged writes lost by each kill -9", String.join("; ", lost));
+    table.put("from the first to the last lost write, ms", String.join("; ", ms));
   }
 
-  private String heading() {
-    return format(
-        "Every fsync takes %.1f s longer%s. %d writers offer %,.0f SETs/s of %,d bytes to %,d keys"
-            + " in pipelines of %d, and one reader sends %d GETs/s. Each server is killed after"
-            + " %s s. Latency is measured from each request's"
-            + " scheduled time. Settings: each server's defaults, with appendonly yes%s.",
-        fsyncSeconds,
-        volumeMegabytes > 0 ? format(", and files are written at %,.1f MB/s", volumeMegabytes) : "",
-        connections,
-        rate,
-        valueBytes,
-        keys,
-        NumberedWrites.PIPELINE,
-        WritePeak.READS_PER_SECOND,
-        IntStream.range(0, kills)
-            .mapToObj(i -> format("%.1f", peakSeconds(i)))
-            .collect(Collectors.joining(" s and, in a new peak, after ")),
-        lineupOptions.describeDirectives());
+  @Override
+  protected String report() {
+    String heading =
+        format(
+            "Every fsync takes %.1f s longer%s. %d writers offer %,.0f SETs/s of %,d bytes to %,d keys"
+                + " in pipelines of %d, and one reader sends %d GETs/s. Each server is killed after"
+                + " %s s. Latency is measured from each request's"
+                + " scheduled time. Settings: each server's defaults, with appendonly yes%s.",
+            fsyncSeconds,
+            volumeMegabytes > 0
+                ? format(", and files are written at %,.1f MB/s", volumeMegabytes)
+                : "",
+            connections,
+            rate,
+            valueBytes,
+            keys,
+            NumberedWrites.PIPELINE,
+            WritePeak.READS_PER_SECOND,
+            IntStream.range(0, kills)
+                .mapToObj(i -> format("%.1f", peakSeconds(i)))
+                .collect(Collectors.joining(" s and, in a new peak, after ")),
+            lineupOptions.describeDirectives());
+    return table.markdown(heading);
   }
 }

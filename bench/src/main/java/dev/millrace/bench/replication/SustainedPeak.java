@@ -187,7 +187,7 @@ final class SustainedPeak extends ReplicaComparison {
       ConstantRate gets = new ConstantRate(master.plainPort(), 1, Form.GET, valueBytes, draw);
       try (Replica replica = master.attach(server);
           Load writer = writers.connect(master.plainPort());
-          SteadyLoad reader = new SteadyLoad(gets, READS_PER_SECOND, Integer.MAX_VALUE)) {
+          SteadyLoad reader = new SteadyLoad(gets, READS_PER_SECOND)) {
         calm.run(writer, lineup.runsPeer(contender) ? calm.peerSeconds() : calm.seconds());
         PeakRun run = new PeakMeter(master, replica, writer, reader).measure(schedule);
         // An application's keys may go on expiring.

@@ -1,21 +1,22 @@
 package dev.millrace.bench.replication;
 
-import static dev.millrace.bench.servers.PlainClient.command;
+import static dev.millrace.bench.comparison.Markdown.format;
 
+import dev.millrace.bench.servers.PlainClient;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
 /** The loads of a {@link CatchUp} that counts writes. Each has one kind of write. */
 enum WriteKind {
-  SET("SET", 1),
-  EXPIRY("SET with an expiry", 1),
-  INCR("INCR, 1,000 keys", 1),
-  HASH("HSET", 1),
-  ZSET("ZADD, 10 large sets", 1),
-  MULTI("MULTI of two", 2),
-  LIST("RPUSH and LPOP", 2),
-  SADD("SADD and SREM", 2),
-  STREAM("XADD, 1,000 capped streams", 1);
+  SET("SET", 1, "SET key:%012d %s"),
+  EXPIRY("SET with an expiry", 1, "SET key:%012d %s EX 86400"),
+  INCR("INCR, 1,000 keys", 1, "INCR n:%012d"),
+  HASH("HSET", 1, "HSET h:%012d f%4$d %3$s"),
+  ZSET("ZADD, 10 large sets", 1, "ZADD z:%012d %5$d m:%6$012d"),
+  MULTI("MULTI of two", 2, "MULTI\nINCR c:%012d\nEXPIRE c:%1$012d 86400\nEXEC"),
+  LIST("RPUSH and LPOP", 2, "RPUSH l:%012d %3$s %3$s\nLPOP l:%1$012d"),
+  SADD("SADD and SREM", 2, "SADD s:%012d m%4$d %3$s\nSREM s:%1$012d %3$s"),
+  STREAM("XADD, 1,000 capped streams", 1, "XADD x:%012d MAXLEN ~ 1000 * f %3$s");
 
   private static final String ELEMENT = ValueDraw.incompressible(20);
 
@@ -24,50 +25,30 @@ enum WriteKind {
   /** The writes in one item. */
   final int writes;
 
-  WriteKind(String title, int writes) {
+  /**
+   * A command per line. Its arguments are a key, a value, an element, a field, a score, a member.
+   */
+  private final String template;
+
+  WriteKind(String title, int writes, String template) {
     this.title = title;
     this.writes = writes;
+    this.template = template;
   }
 
   /** Encodes one item of this workload, for a dataset of so many strings. */
-  List<String> item(RandomGenerator random, int keys, String value) {
-    int collections = Math.ceilDiv(keys, 10);
-    String commands =
+  List<String> item(RandomGenerator random, int strings, String value) {
+    int keys =
         switch (this) {
-          case SET -> "SET " + name("key", random.nextInt(keys)) + " " + value;
-          case EXPIRY -> "SET " + name("key", random.nextInt(keys)) + " " + value + " EX 86400";
-          case INCR -> "INCR " + name("n", random.nextInt(1000));
-          case HASH ->
-              "HSET "
-                  + name("h", random.nextInt(collections))
-                  + " f"
-                  + random.nextInt(8)
-                  + " "
-                  + ELEMENT;
-          case ZSET ->
-              "ZADD %s %s %s"
-                  .formatted(
-                      name("z", random.nextInt(10)),
-                      random.nextInt(1_000_000),
-                      name("m", random.nextInt(50_000)));
-          case MULTI ->
-              "MULTI\nINCR %s\nEXPIRE %1$s 86400\nEXEC"
-                  .formatted(name("c", random.nextInt(collections)));
-          case LIST ->
-              "RPUSH %s %s %2$s\nLPOP %1$s"
-                  .formatted(name("l", random.nextInt(collections)), ELEMENT);
-          case SADD ->
-              "SADD %s m%s %s\nSREM %1$s %3$s"
-                  .formatted(name("s", random.nextInt(collections)), random.nextInt(8), ELEMENT);
-          case STREAM ->
-              "XADD " + name("x", random.nextInt(1000)) + " MAXLEN ~ 1000 * f " + ELEMENT;
+          case SET, EXPIRY -> strings;
+          case HASH, MULTI, LIST, SADD -> Math.ceilDiv(strings, 10);
+          case INCR, STREAM -> 1000;
+          case ZSET -> 10;
         };
-    return commands.lines().map(line -> command(line.split(" ", -1))).toList();
-  }
-
-  /** Pads the number to 12 digits, as in the keys of {@link ReplicationCommand#fill}. */
-  private static String name(String prefix, int number) {
-    String digits = Integer.toString(number);
-    return prefix + ":" + "0".repeat(12 - digits.length()) + digits;
+    int field = random.nextInt(8);
+    int score = random.nextInt(1_000_000);
+    int member = random.nextInt(50_000);
+    String lines = format(template, random.nextInt(keys), value, ELEMENT, field, score, member);
+    return lines.lines().map(line -> PlainClient.command(line.split(" ", -1))).toList();
   }
 }

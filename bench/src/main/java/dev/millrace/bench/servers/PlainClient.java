@@ -68,6 +68,13 @@ public final class PlainClient implements Closeable {
     }
   }
 
+  public void requireKeyCount(long keys) throws IOException {
+    long found = Long.parseLong(call("DBSIZE"));
+    if (found != keys) {
+      throw new IOException("the server has " + found + " keys instead of " + keys);
+    }
+  }
+
   /** Reads a numeric INFO field. */
   public long info(String section, String field) throws IOException {
     return number(info(section), field);

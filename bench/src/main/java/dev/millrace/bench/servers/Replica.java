@@ -31,18 +31,10 @@ public final class Replica implements AutoCloseable {
    */
   public static Replica stock(String program, List<String> prefix, int masterPort)
       throws IOException, InterruptedException {
+    List<String> settings =
+        List.of("--save", "", "--appendonly", "no", "--replicaof", "127.0.0.1", "" + masterPort);
     return new Replica(
-        new MeasuredServer(
-            Contender.redis("the replica", program),
-            prefix,
-            List.of(
-                "--save",
-                "",
-                "--appendonly",
-                "no",
-                "--replicaof",
-                "127.0.0.1",
-                Integer.toString(masterPort))));
+        new MeasuredServer(Contender.redis("the replica", program), prefix, settings));
   }
 
   /** The statistics of the process that INFO names, which a wrapper script may have started. */

@@ -24,17 +24,12 @@ public final class TlsServers {
     Programs.output(new ProcessBuilder(Contender.words(OPENSSL)).directory(directory.toFile()));
     List<Contender> all = new ArrayList<>();
     for (Contender server : servers) {
-      List<String> directives =
-          List.of(
-              PORT,
-              Integer.toString(ServerProcess.freePort()),
-              "--tls-cert-file",
-              directory.resolve("server.crt").toString(),
-              "--tls-key-file",
-              directory.resolve("server.key").toString(),
-              "--tls-auth-clients",
-              "no");
-      all.add(server.with(directives));
+      all.add(
+          server
+              .with(List.of(PORT, Integer.toString(ServerProcess.freePort())))
+              .with(List.of("--tls-cert-file", directory.resolve("server.crt").toString()))
+              .with(List.of("--tls-key-file", directory.resolve("server.key").toString()))
+              .with(List.of("--tls-auth-clients", "no")));
     }
     return all;
   }
@@ -46,14 +41,9 @@ public final class TlsServers {
   public static Contender forReplication(Contender server)
       throws IOException, InterruptedException {
     Contender secured = of(List.of(server)).getFirst();
-    return secured.with(
-        List.of(
-            "--tls-auth-clients",
-            "yes",
-            REPLICATION,
-            "yes",
-            "--tls-ca-cert-file",
-            value(secured, "--tls-cert-file")));
+    return secured
+        .with(List.of("--tls-auth-clients", "yes", REPLICATION, "yes"))
+        .with(List.of("--tls-ca-cert-file", value(secured, "--tls-cert-file")));
   }
 
   public static boolean replicatesByTls(Contender server) {

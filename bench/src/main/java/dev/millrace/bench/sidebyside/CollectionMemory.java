@@ -89,8 +89,10 @@ public final class CollectionMemory extends ComparisonCommand {
   @Override
   protected void measure() throws IOException, InterruptedException {
     for (Kind kind : kinds) {
-      rows.add(
-          row(kind, measure(lineup.all().getLast(), kind), measure(lineup.all().getFirst(), kind)));
+      MemoryPerKey peer = measure(lineup.all().getLast(), kind);
+      MemoryPerKey ours = measure(lineup.all().getFirst(), kind);
+      String allocated = cells(peer.allocatedBytes(), ours.allocatedBytes());
+      rows.add(kind.title + allocated + cells(peer.residentBytes(), ours.residentBytes()));
     }
   }
 
@@ -108,23 +110,12 @@ public final class CollectionMemory extends ComparisonCommand {
       throws IOException, InterruptedException {
     progress.println(kind.title + ": " + contender.title());
     long count = kind.isInOneKey() ? members : collections;
-    return MemoryPerKey.measure(
-        contender,
-        List.of(),
-        kind.isInOneKey() ? 1 : collections,
-        count,
-        client -> client.fill(count, kind::command));
+    long keys = kind.isInOneKey() ? 1 : collections;
+    MemoryPerKey.Filler filler = client -> client.fill(count, kind::command);
+    return MemoryPerKey.measure(contender, List.of(), keys, count, filler);
   }
 
-  private static String row(Kind kind, MemoryPerKey redis, MemoryPerKey ours) {
-    return format(
-        "%s | %.1f | %.1f | %.2f | %.1f | %.1f | %.2f",
-        kind.title,
-        redis.allocatedBytes(),
-        ours.allocatedBytes(),
-        ours.allocatedBytes() / redis.allocatedBytes(),
-        redis.residentBytes(),
-        ours.residentBytes(),
-        ours.residentBytes() / redis.residentBytes());
+  private static String cells(double peer, double ours) {
+    return format(" | %.1f | %.1f | %.2f", peer, ours, ours / peer);
   }
 }

@@ -2,6 +2,7 @@ package dev.millrace.bench.sidebyside;
 
 import static dev.millrace.bench.comparison.Markdown.format;
 
+import dev.millrace.bench.comparison.Figures;
 import dev.millrace.bench.comparison.Markdown;
 import dev.millrace.bench.comparison.Progress;
 import dev.millrace.bench.servers.Contender;
@@ -11,7 +12,9 @@ import dev.millrace.bench.servers.ThreadTimes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -88,8 +91,7 @@ final class JsonSizes {
   static String measure(Contender millrace, int rounds, Progress progress)
       throws IOException, InterruptedException {
     List<String> noSnapshots = List.of("--auto-aof-rewrite-percentage", "0", "--save", "");
-    long[][][] onMaster = new long[COMMANDS.size()][BYTES.length][rounds + 1];
-    long[][][] onReplica = new long[COMMANDS.size()][BYTES.length][rounds + 1];
+    Map<String, List<Figures>> runs = new LinkedHashMap<>();
     try (MeasuredServer master = new MeasuredServer(millrace, List.of(), noSnapshots);
         MeasuredServer replica = new MeasuredServer(millrace, List.of(), noSnapshots);
         PlainClient client = new PlainClient(master.port())) {
@@ -99,32 +101,32 @@ final class JsonSizes {
       }
       for (int round = 0; round <= rounds; round++) {
         progress.println("round " + round + " of " + rounds);
-        for (int test = 0; test < COMMANDS.size(); test++) {
-          for (int size = 0; size < BYTES.length; size++) {
-            String command = encode(COMMANDS.get(test), BYTES[size]);
-            replicated(
-                client, PlainClient.command("COPY", "original" + BYTES[size], "k", "REPLACE"));
-            long masterBefore = executorNanos(master);
-            long replicaBefore = executorNanos(replica);
+        for (String template : COMMANDS) {
+          Figures run = new Figures();
+          for (int bytes : BYTES) {
+            String command = encode(template, bytes);
+            replicated(client, PlainClient.command("COPY", "original" + bytes, "k", "REPLACE"));
+            double masterBefore = executorMillis(master);
+            double replicaBefore = executorMillis(replica);
             replicated(client, command);
-            onMaster[test][size][round] = executorNanos(master) - masterBefore;
-            onReplica[test][size][round] = executorNanos(replica) - replicaBefore;
+            run.put("master" + bytes, executorMillis(master) - masterBefore, 1);
+            run.put("replica" + bytes, executorMillis(replica) - replicaBefore, 1);
           }
+          runs.computeIfAbsent(template, _ -> new ArrayList<>()).add(run);
         }
       }
     }
     List<String> rows = new ArrayList<>();
-    for (int test = 0; test < COMMANDS.size(); test++) {
-      rows.add(
-          format(
-              "`%s` | %s | %s", COMMANDS.get(test), cells(onMaster[test]), cells(onReplica[test])));
-    }
+    runs.forEach((command, all) -> {
+      Figures medians = Figures.medians(all.subList(1, all.size()));
+      rows.add("`" + command + "`" + cells(medians, "master") + cells(medians, "replica"));
+    });
     String head = "command | master: ms at 100 KB, 1 MB, 10 MB | growth | replica: ms | growth";
     return Markdown.table("The executor's CPU time", head, rows);
   }
 
-  private static long executorNanos(MeasuredServer server) throws IOException {
-    return new ThreadTimes(server.facts().pid()).nanos("executor"::equals);
+  private static double executorMillis(MeasuredServer server) throws IOException {
+    return new ThreadTimes(server.facts().pid()).nanos("executor"::equals) / 1e6;
   }
 
   private static void replicated(PlainClient client, String command) throws IOException {
@@ -132,17 +134,12 @@ final class JsonSizes {
     client.call("WAIT 1 0");
   }
 
-  private static String cells(long[][] nanos) {
-    double[] millis =
-        Arrays.stream(nanos)
-            .mapToDouble(rounds ->
-                Arrays.stream(rounds).skip(1).sorted().toArray()[(rounds.length - 1) / 2] / 1e6)
-            .toArray();
-    return millis[2] < IDLE_MILLIS
-        ? " | "
-        : format(
-            "%.1f, %.1f, %.1f | %.1f, %.1f",
-            millis[0], millis[1], millis[2], millis[1] / millis[0], millis[2] / millis[1]);
+  private static String cells(Figures medians, String side) {
+    double[] ms = Arrays.stream(BYTES).mapToDouble(bytes -> medians.get(side + bytes)).toArray();
+    String cells = " | %.1f, %.1f, %.1f | %.1f, %.1f";
+    return ms[2] < IDLE_MILLIS
+        ? " | | "
+        : format(cells, ms[0], ms[1], ms[2], ms[1] / ms[0], ms[2] / ms[1]);
   }
 
   private static String encode(String template, int bytes) {

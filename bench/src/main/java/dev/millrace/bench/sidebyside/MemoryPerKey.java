@@ -19,12 +19,6 @@ import java.util.List;
 record MemoryPerKey(long keys, double usedBytes, double allocatedBytes, double residentBytes) {
   private static final long SETTLE_MILLIS = 2000;
 
-  /** Fills a fresh server with string keys and measures its memory per key. */
-  static MemoryPerKey measure(Contender contender, List<String> prefix, long keys, int valueBytes)
-      throws IOException, InterruptedException {
-    return measure(contender, prefix, keys, keys, client -> client.fill(keys, valueBytes));
-  }
-
   /** Populates a server. */
   @FunctionalInterface
   interface Filler {
@@ -49,11 +43,7 @@ record MemoryPerKey(long keys, double usedBytes, double allocatedBytes, double r
       filler.fill(client);
       // Let incremental rehashing finish and buffers be released.
       Thread.sleep(SETTLE_MILLIS);
-      long actualKeys = Long.parseLong(client.call("DBSIZE"));
-      if (actualKeys != keys) {
-        throw new IOException(
-            contender.title() + " holds " + actualKeys + " keys instead of " + keys);
-      }
+      client.requireKeyCount(keys);
       return new MemoryPerKey(
           parts,
           (double) (client.info("memory", "used_memory") - used) / parts,

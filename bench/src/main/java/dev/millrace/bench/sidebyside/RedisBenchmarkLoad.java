@@ -6,8 +6,8 @@ import dev.millrace.bench.load.Load;
 import dev.millrace.bench.load.Run;
 import dev.millrace.bench.load.Traffic;
 import dev.millrace.bench.servers.ProcessFacts;
+import dev.millrace.bench.servers.Programs;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -49,12 +49,12 @@ final class RedisBenchmarkLoad implements Load {
             traffic.pipeline(),
             traffic.form(),
             workload.usesTls() ? " --tls --insecure" : "");
-    command.add(program);
+    command.addAll(List.of("timeout", "--foreground", RUN_SECONDS_MAX + "s", program));
     command.addAll(List.of(options.split(" ", -1)));
   }
 
   @Override
-  public Run run(long nanosMax, long requestsMax) throws IOException, InterruptedException {
+  public Run run(long nanosMax, long requestsMax) throws IOException {
     long estimated = (long) (requestsPerSecond * (nanosMax / 1e9));
     long requests = Math.min(requestsMax, Math.max(estimated, BATCHES_MIN * traffic.pipeline()));
     long cpuBefore = own.endedChildrenMicros();
@@ -71,18 +71,10 @@ final class RedisBenchmarkLoad implements Load {
         Run.Percentiles.NONE);
   }
 
-  private List<String> benchmark(long requests) throws IOException, InterruptedException {
+  private List<String> benchmark(long requests) throws IOException {
     List<String> commandLine = new ArrayList<>(command);
     commandLine.addAll(List.of("-n", Long.toString(requests)));
-    Process process = new ProcessBuilder(commandLine).redirectErrorStream(true).start();
-    process.getOutputStream().close();
-    // It is safe to wait for the process before reading its output. The few lines fit in the pipe
-    // buffer, so the process cannot block on them.
-    if (!process.waitFor(RUN_SECONDS_MAX, TimeUnit.SECONDS)) {
-      process.destroyForcibly();
-      throw new IOException("took more than " + RUN_SECONDS_MAX + " s: " + commandLine);
-    }
-    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    String output = Programs.output(new ProcessBuilder(commandLine));
     for (String line : output.split("\n", -1)) {
       List<String> fields = List.of(line.replace("\"", "").split(",", -1));
       if (fields.size() == FIELDS

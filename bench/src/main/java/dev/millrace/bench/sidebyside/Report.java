@@ -5,17 +5,20 @@ import static dev.millrace.bench.comparison.Markdown.table;
 
 import dev.millrace.bench.comparison.Comparison;
 import dev.millrace.bench.comparison.Figure;
+import dev.millrace.bench.comparison.Figures;
 import dev.millrace.bench.comparison.Lineup;
 import dev.millrace.bench.comparison.Markdown;
+import dev.millrace.bench.comparison.Percentile;
 import dev.millrace.bench.comparison.Quartiles;
 import dev.millrace.bench.comparison.Sample;
-import dev.millrace.bench.load.Measured;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.HdrHistogram.Histogram;
 
 /**
  * Collects the results of a run and writes them as Markdown.
@@ -23,14 +26,13 @@ import java.util.stream.Collectors;
  * <p>Owned by: the benchmark's main thread.
  */
 final class Report {
-  private record AtRate(String workload, double perSecond, String contender) {}
 
   private static final List<Figure> FIGURES = List.of(Figure.THROUGHPUT, Figure.CPU_TIME);
 
   private final Lineup lineup;
   private final Map<String, Comparison> comparisons = new LinkedHashMap<>();
-  private final Map<AtRate, List<double[]>> latencies = new LinkedHashMap<>();
-  private final Map<String, MemoryPerKey> memory = new LinkedHashMap<>();
+  private final Map<String, List<Figures>> latencies = new LinkedHashMap<>();
+  private final List<String> memory = new ArrayList<>();
 
   Report(Lineup lineup) {
     this.lineup = lineup;
@@ -46,14 +48,24 @@ final class Report {
     return comparisons.values().stream().filter(each -> each.rounds() > 0).toList();
   }
 
-  void addAtRate(Workload workload, double perSecond, String contender, Measured run) {
-    latencies
-        .computeIfAbsent(new AtRate(workload.title(), perSecond, contender), _ -> new ArrayList<>())
-        .add(new double[] {run.millisAt(50), run.millisAt(99), run.millisAt(99.9)});
+  void addAtRate(Workload workload, double perSecond, String contender, Histogram micros) {
+    Figures run = new Figures();
+    Stream.of(Percentile.P50, Percentile.P99, Percentile.P999)
+        .forEach(each -> run.put(each.title, each.of(micros) / 1e3, 2));
+    String row = format("%s | %,.0f | %s", workload.title(), perSecond, contender);
+    latencies.computeIfAbsent(row, _ -> new ArrayList<>()).add(run);
   }
 
-  void addMemory(String contender, MemoryPerKey perKey) {
-    memory.put(contender, perKey);
+  void addMemory(String contender, MemoryPerKey key) {
+    String row = "%s | %,d | **%.1f** | %.1f | %.1f";
+    memory.add(
+        format(
+            row,
+            contender,
+            key.keys(),
+            key.usedBytes(),
+            key.allocatedBytes(),
+            key.residentBytes()));
   }
 
   String markdown(String settings) {
@@ -70,7 +82,7 @@ final class Report {
   /** One row's results as plain text, for progress output. */
   String progress(Comparison row) {
     StringBuilder text = new StringBuilder();
-    for (String contender : Lineup.titles(lineup.all())) {
+    for (String contender : lineup.titles()) {
       text.append(
           format(
               "  %-20s %,10.0f/s %s  %7.2f us %s  generator %3.0f %% busy  %s\n",
@@ -127,7 +139,7 @@ final class Report {
   private String details() {
     List<String> rows = new ArrayList<>();
     for (Comparison row : comparisons()) {
-      for (String contender : Lineup.titles(lineup.all())) {
+      for (String contender : lineup.titles()) {
         rows.add(
             format(
                 "%s | %s | %d | %,.0f | %.2f | %.2f / %.2f | %.2f | %.0f %% | %s",
@@ -157,40 +169,16 @@ final class Report {
 
   private String latency() {
     List<String> rows = new ArrayList<>();
-    latencies.forEach((at, runs) ->
-        rows.add(
-            format(
-                "%s | %,.0f | %s | %.2f | %.2f | %.2f",
-                at.workload,
-                at.perSecond,
-                at.contender,
-                median(runs, 0),
-                median(runs, 1),
-                median(runs, 2))));
+    latencies.forEach((row, runs) ->
+        rows.add(row + Markdown.cells(runs.getFirst().titles(), Figures.medians(runs)::text)));
     return table(
         "Latency at a constant rate",
         "workload | requests/s | server | p50 ms | p99 ms | p99.9 ms",
         rows);
   }
 
-  private static double median(List<double[]> runs, int column) {
-    return Quartiles.of(runs.stream().mapToDouble(run -> run[column])).median();
-  }
-
   private String memory() {
-    List<String> rows = new ArrayList<>();
-    memory.forEach((contender, perKey) ->
-        rows.add(
-            format(
-                "%s | %,d | **%.1f** | %.1f | %.1f",
-                contender,
-                perKey.keys(),
-                perKey.usedBytes(),
-                perKey.allocatedBytes(),
-                perKey.residentBytes())));
-    return table(
-        "Memory per key",
-        "server | keys | used_memory bytes | allocator bytes | resident bytes",
-        rows);
+    String head = "server | keys | used_memory bytes | allocator bytes | resident bytes";
+    return table("Memory per key", head, memory);
   }
 }

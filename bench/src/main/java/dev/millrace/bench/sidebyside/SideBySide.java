@@ -13,6 +13,7 @@ import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.comparison.Sample;
 import dev.millrace.bench.load.ConstantRate;
 import dev.millrace.bench.load.Form;
+import dev.millrace.bench.load.KeyDraw;
 import dev.millrace.bench.load.Load;
 import dev.millrace.bench.load.LoadGenerator;
 import dev.millrace.bench.load.Measured;
@@ -28,6 +29,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -107,10 +109,12 @@ public final class SideBySide extends ComparisonCommand {
     if (memoryKeys > 0) {
       for (Contender contender : lineup.all()) {
         progress.println("memory per key: " + contender.title());
+        MemoryPerKey.Filler strings =
+            client -> client.fill(memoryKeys, workloadOptions.valueBytes());
         report.addMemory(
             contender.title(),
             MemoryPerKey.measure(
-                contender, machine.serverPrefix(), memoryKeys, workloadOptions.valueBytes()));
+                contender, machine.serverPrefix(), memoryKeys, memoryKeys, strings));
       }
     }
   }
@@ -200,17 +204,14 @@ public final class SideBySide extends ComparisonCommand {
               roundOptions.constantSeconds,
               round == 0 ? CONSTANT_RATE_WARMUP_SECONDS : Double.MAX_VALUE);
       for (RunningServer server : servers) {
-        Measured run =
-            new ConstantRate(
-                    server.port(workload.usesTls()),
-                    traffic.clients(),
-                    traffic.form(),
-                    traffic.valueBytes(),
-                    workloadOptions.keyDraw(workload, roundOptions.seed + round))
-                .run((long) (rate * seconds), rate);
+        KeyDraw keys = workloadOptions.keyDraw(workload, roundOptions.seed + round);
+        Histogram micros = Measured.newHistogram();
+        new ConstantRate(
+                server.plainPort(), traffic.clients(), traffic.form(), traffic.valueBytes(), keys)
+            .run((long) (rate * seconds), rate, () -> false, micros::recordValue);
         server.invalidateDataset();
         if (round > 0) {
-          report.addAtRate(workload, rate, server.title(), run);
+          report.addAtRate(workload, rate, server.title(), micros);
         }
       }
     }

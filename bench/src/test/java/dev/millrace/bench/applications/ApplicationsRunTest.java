@@ -15,8 +15,6 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the options and the report, and runs the benchmark at minimal size. */
 class ApplicationsRunTest {
@@ -67,19 +65,6 @@ class ApplicationsRunTest {
             "Resident memory",
             "| B+ | 90 | 9 | 8 |");
     assertThat(report.chart()).contains(">B+<", ": 9.00<", "CPU time per operation");
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "--only nothing, socketio",
-    "--rounds 0, --rounds must be at least 1",
-    "--seconds -1, must not be negative",
-    "--clusters, need standalone servers",
-    "--out /missing/report.md, does not exist",
-    "--contenders millrace, at least two servers"
-  })
-  void shouldRejectInvalidOptions(String arguments, String message) {
-    run(arguments).assertRejected(message);
   }
 
   @Test

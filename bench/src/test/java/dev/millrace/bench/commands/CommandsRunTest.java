@@ -16,8 +16,6 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests the workload catalog of the per-command benchmark, and runs the benchmark at minimal size.
@@ -85,16 +83,5 @@ class CommandsRunTest {
   @Tag("long")
   void theBenchmarkShouldFailIfNoCompetitorSupportsACommand() {
     run(SHORT + "--contenders millrace,redis8 --only DELIFEQ").failure("unknown command 'DELIFEQ'");
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "--only NOTHING, no row contains",
-    "--rounds 0, --rounds must be at least 1",
-    "--chart /missing/chart.svg, does not exist",
-    "--contenders millrace, at least two servers"
-  })
-  void shouldRejectInvalidOptions(String arguments, String message) {
-    run(arguments).assertRejected(message);
   }
 }

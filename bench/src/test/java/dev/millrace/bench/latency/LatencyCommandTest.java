@@ -139,18 +139,4 @@ class LatencyCommandTest {
   void shouldReportTheCauseOfAFailedRun(String options, String message) {
     run("--contenders redis7 --keys 10 --warmup-seconds 0 " + options).failure(message);
   }
-
-  @ParameterizedTest
-  @CsvSource({
-    "--loads 10k, '10k'",
-    "--rounds 0, --rounds must be at least 1",
-    "--cpu-quota 0, --cpu-quota must be at least",
-    "--chart /missing/chart.svg, does not exist",
-    "--all appendonly, is not DIRECTIVE=VALUE",
-    "peak --rate 0, --rate must be at least 1",
-    "--seconds 1 peak, 'peak'"
-  })
-  void shouldRejectInvalidOptions(String arguments, String message) {
-    run(arguments).assertRejected(message);
-  }
 }

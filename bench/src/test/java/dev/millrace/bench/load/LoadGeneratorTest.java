@@ -16,6 +16,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,28 +30,23 @@ class LoadGeneratorTest {
   private static final int KEYS = 100;
   private static final long MILLISECOND = 1_000_000;
 
-  private static MeasuredServer redis() throws Exception {
-    return new MeasuredServer(
-        Contender.redis("Redis", "redis-server"), List.of(), Durability.OFF.directives());
-  }
+  @AutoClose
+  private final MeasuredServer server =
+      new MeasuredServer(
+          Contender.redis("Redis", "redis-server"), List.of(), Durability.OFF.directives());
+
+  @AutoClose private final PlainClient client = new PlainClient(server.port());
+
+  LoadGeneratorTest() throws Exception {}
 
   @ParameterizedTest
   @EnumSource(Io.class)
   void requestCountsShouldMatchServerStatistics(Io io) throws Exception {
-    try (MeasuredServer server = redis();
-        PlainClient client = new PlainClient(server.port());
-        LoadGenerator generator = new LoadGenerator("cc", io, false)) {
+    try (LoadGenerator generator = new LoadGenerator("cc", io, false)) {
       Path keys = generator.drawKeys(KEYS, KeyDraw.uniform(KEYS, new SplittableRandom(1)));
       for (int valueBytes : new int[] {0, 5, 64, 20_000}) {
-        // Redis 7.0 has no JSON commands.
-        for (Form form :
-            EnumSet.complementOf(
-                EnumSet.of(
-                    Form.SET_WAIT,
-                    Form.JSON_SET,
-                    Form.JSON_GET,
-                    Form.JSON_FIELD,
-                    Form.JSON_INCREMENT))) {
+        // Redis 7.0 has no JSON commands, and a WAIT would block.
+        for (Form form : EnumSet.complementOf(EnumSet.range(Form.JSON_SET, Form.SET_WAIT))) {
           generator.fill(server.port(), KEYS, valueBytes);
           Traffic traffic = new Traffic(form, 3, 2, valueBytes, Security.PLAIN);
           try (Load load = generator.connect(server.port(), traffic, keys)) {
@@ -71,10 +67,8 @@ class LoadGeneratorTest {
   @ParameterizedTest
   @EnumSource(Io.class)
   void shouldGenerateSeededPoissonArrivals(Io io) throws Exception {
-    try (MeasuredServer server = redis();
-        PlainClient client = new PlainClient(server.port());
-        LoadGenerator generator = new LoadGenerator("cc", io, false);
-        NativeLoad load = mix(generator, server)) {
+    try (LoadGenerator generator = new LoadGenerator("cc", io, false);
+        NativeLoad load = mix(generator)) {
       long before = client.info("stats", "total_commands_processed");
 
       long[] counts = new long[100];
@@ -97,10 +91,8 @@ class LoadGeneratorTest {
   @ParameterizedTest
   @EnumSource(Io.class)
   void shouldMeasureLatencyFromTheScheduledSendTime(Io io) throws Exception {
-    try (MeasuredServer server = redis();
-        PlainClient client = new PlainClient(server.port());
-        LoadGenerator generator = new LoadGenerator("cc", io, false);
-        NativeLoad load = mix(generator, server)) {
+    try (LoadGenerator generator = new LoadGenerator("cc", io, false);
+        NativeLoad load = mix(generator)) {
       client.call("CLIENT PAUSE 1500");
 
       // Schedule 2,000 requests within one second. The paused server does not reply, and the three
@@ -118,10 +110,8 @@ class LoadGeneratorTest {
 
   @Test
   void shouldVerifyRepliesInOpenLoopMode() throws Exception {
-    try (MeasuredServer server = redis();
-        PlainClient client = new PlainClient(server.port());
-        LoadGenerator generator = new LoadGenerator("cc", Io.IO_URING, false);
-        NativeLoad load = mix(generator, server)) {
+    try (LoadGenerator generator = new LoadGenerator("cc", Io.IO_URING, false);
+        NativeLoad load = mix(generator)) {
       client.fill(KEYS, 64);
 
       assertThatIOException()
@@ -130,7 +120,7 @@ class LoadGeneratorTest {
     }
   }
 
-  private static NativeLoad mix(LoadGenerator generator, MeasuredServer server) throws Exception {
+  private NativeLoad mix(LoadGenerator generator) throws Exception {
     generator.fill(server.port(), KEYS, 64);
     return generator.connect(
         server.port(),
@@ -140,9 +130,7 @@ class LoadGeneratorTest {
 
   @Test
   void shouldFailOnAnyUnexpectedReply() throws Exception {
-    try (MeasuredServer server = redis();
-        PlainClient client = new PlainClient(server.port());
-        LoadGenerator generator = new LoadGenerator("cc", Io.IO_URING, false)) {
+    try (LoadGenerator generator = new LoadGenerator("cc", Io.IO_URING, false)) {
       Path keys = generator.drawKeys(1, () -> 7);
       Traffic gets = new Traffic(Form.GET, 1, 1, 12, Security.PLAIN);
       for (String damage :

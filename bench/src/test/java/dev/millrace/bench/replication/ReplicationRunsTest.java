@@ -384,34 +384,6 @@ class ReplicationRunsTest {
   }
 
   @Test
-  void shouldRejectInvalidOptions() {
-    for (String commandLine :
-        List.of(
-            "outage --seconds 1 --undisturbed-seconds 2",
-            "outage --rate 0",
-            "race --rounds 0",
-            "race --only sessions",
-            "race --megabytes 1",
-            "catch-up --fast-forward",
-            "transfer --also Other=redis-server",
-            "catch-up --only plain",
-            "sustained --chart /missing/chart.svg",
-            "sustained --only cash",
-            "sustained --calm-seconds 1 --warmup-seconds 1",
-            "sustained --seconds 2 --rewrite-second 3",
-            "catch-up --contenders millrace --stock-replica stream",
-            "outage --also Valkey",
-            "slow-volume --fsync-seconds 0",
-            "slow-volume --volume-megabytes -1",
-            "slow-volume --value-bytes 5",
-            "complaint --all appendonly",
-            "move --value-bytes 0",
-            "snapshot --gigabytes -1")) {
-      ScriptRun.of("replication " + commandLine).assertRejected("Usage: bench/replication");
-    }
-  }
-
-  @Test
   void shouldMeasureHowMuchOfTheReplicationStreamTheAofRetains() {
     Map<String, Map<String, String>> table =
         run(

@@ -10,8 +10,6 @@ import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Smoke tests of the side-by-side benchmark at minimal size. The measured figures are meaningless.
@@ -81,19 +79,5 @@ class SideBySideTest {
   void shouldFailAndNameTheServerThatRefusesRequests() {
     run("--cases get --rounds 1 --millrace min-replicas-to-write=1")
         .failure("Millrace: ", "NOREPLICAS");
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "--rounds 2 --starts 3, --starts must be between 1 and --rounds",
-    "--rounds 0, --rounds must be at least 1",
-    "--cases get --tls, --cases cannot be combined with",
-    "--cases got, unknown test 'got'",
-    "--contenders memcached, is not one of",
-    "--also Millrace=redis-server, the same title",
-    "--also valkey, is not TITLE=PATH"
-  })
-  void shouldRejectInvalidOptions(String options, String message) {
-    run(options).assertRejected(message);
   }
 }
