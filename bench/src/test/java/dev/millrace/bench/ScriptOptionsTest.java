@@ -10,7 +10,7 @@ import picocli.CommandLine.ExitCode;
 
 /** Tests the options of all scripts. The tag provides the peers, whose versions are read first. */
 @Tag("server")
-class ScriptsTest {
+class ScriptOptionsTest {
   @ParameterizedTest
   @CsvSource({
     "applications --only nothing, socketio",
