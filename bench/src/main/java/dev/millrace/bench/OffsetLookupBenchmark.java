@@ -1,6 +1,7 @@
 package dev.millrace.bench;
 
-import dev.millrace.aof.SegmentPiece;
+import static java.util.Objects.requireNonNull;
+
 import dev.millrace.aof.SegmentSource;
 import dev.millrace.backlog.BacklogReader;
 import dev.millrace.engine.memory.Region;
@@ -8,48 +9,31 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.annotations.Benchmark;
-import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
-import org.openjdk.jmh.annotations.Measurement;
-import org.openjdk.jmh.annotations.Mode;
-import org.openjdk.jmh.annotations.OutputTimeUnit;
-import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
-import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * Measures locating a replica's requested offset in the backlog and in the AOF, with 64 blocks and
  * 64 segments. The baseline is a {@link TreeMap} from offset to segment.
  */
-@State(Scope.Thread)
-@BenchmarkMode(Mode.AverageTime)
-@OutputTimeUnit(TimeUnit.NANOSECONDS)
-@Fork(1)
-@Warmup(iterations = 5, time = 1)
-@Measurement(iterations = 5, time = 1)
 @SuppressWarnings("NullAway.Init")
-public class OffsetLookupBenchmark {
+public class OffsetLookupBenchmark extends Microbenchmark {
   private static final int SEGMENTS = 64;
   private static final int SEGMENT_BYTES = 1 << 20;
   private static final int PIECE_BYTES = 64 << 10;
   private static final long SEED = 20_261_123;
 
   private DiskStream stream;
-  private TreeMap<Long, Integer> starts;
-  private SplittableRandom random;
+  private final TreeMap<Long, Integer> starts = new TreeMap<>();
+  private final SplittableRandom random = new SplittableRandom(SEED);
   private long end;
 
   /** Fills the stream. */
   @Setup
   public void fill() throws IOException {
     stream = new DiskStream((long) (SEGMENTS + 1) * SEGMENT_BYTES);
-    starts = new TreeMap<>();
-    random = new SplittableRandom(SEED);
     try (Region record = Requests.offHeap(Requests.set(42))) {
       for (int segment = 0; segment < SEGMENTS; segment++) {
         long start = stream.backlog().appendedOffset();
@@ -68,10 +52,7 @@ public class OffsetLookupBenchmark {
   /** Opens and closes a backlog reader. */
   @Benchmark
   public long backlog() {
-    BacklogReader reader = stream.backlog().openReader(random.nextLong(end));
-    if (reader == null) {
-      throw new IllegalStateException("the backlog holds the whole stream");
-    }
+    BacklogReader reader = requireNonNull(stream.backlog().openReader(random.nextLong(end)));
     long offset = reader.offset();
     reader.close();
     return offset;
@@ -95,20 +76,12 @@ public class OffsetLookupBenchmark {
   @Benchmark
   public long logFirstPiece() throws IOException {
     try (SegmentSource source = transfer()) {
-      SegmentPiece piece = source.next(PIECE_BYTES);
-      if (piece == null) {
-        throw new IllegalStateException("the log holds the whole stream");
-      }
-      return piece.filePosition();
+      return requireNonNull(source.next(PIECE_BYTES)).filePosition();
     }
   }
 
   private SegmentSource transfer() {
-    SegmentSource source = stream.log().openTransfer(random.nextLong(end));
-    if (source == null) {
-      throw new IllegalStateException("the log holds the whole stream");
-    }
-    return source;
+    return requireNonNull(stream.log().openTransfer(random.nextLong(end)));
   }
 
   /** Baseline. */

@@ -1,11 +1,12 @@
 package dev.millrace.bench;
 
 import dev.millrace.engine.memory.Region;
+import dev.millrace.process.ServerProcess;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.concurrent.TimeUnit;
 import net.openhft.chronicle.bytes.Bytes;
 import net.openhft.chronicle.queue.ChronicleQueue;
 import net.openhft.chronicle.queue.ExcerptAppender;
@@ -13,12 +14,10 @@ import net.openhft.chronicle.queue.RollCycles;
 import net.openhft.chronicle.queue.impl.single.SingleChronicleQueueBuilder;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
 import org.openjdk.jmh.annotations.Level;
 import org.openjdk.jmh.annotations.Measurement;
 import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
-import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
@@ -35,11 +34,10 @@ import org.openjdk.jmh.annotations.Warmup;
  * 1 or 64 records per write. The third appends each record to a Chronicle Queue.
  */
 @BenchmarkMode(Mode.SingleShotTime)
-@OutputTimeUnit(TimeUnit.NANOSECONDS)
-@Fork(1)
 @Warmup(iterations = 8)
 @Measurement(iterations = 12)
-public class SegmentAppendBenchmark {
+@SuppressWarnings("NullAway.Init")
+public class SegmentAppendBenchmark extends Microbenchmark {
   private static final int RECORDS = 1 << 18;
   private static final int ROUND = 64;
 
@@ -53,7 +51,6 @@ public class SegmentAppendBenchmark {
 
   /** The command that every benchmark writes. */
   @State(Scope.Thread)
-  @SuppressWarnings("NullAway.Init")
   public static class Command {
     /** The point at which timing stops. */
     @Param({"WRITTEN", "DURABLE"})
@@ -76,7 +73,6 @@ public class SegmentAppendBenchmark {
 
   /** Millrace's write path. */
   @State(Scope.Thread)
-  @SuppressWarnings("NullAway.Init")
   public static class Ours {
     private DiskStream stream;
 
@@ -95,52 +91,52 @@ public class SegmentAppendBenchmark {
 
   /** The plain file baseline. */
   @State(Scope.Thread)
-  @SuppressWarnings("NullAway.Init")
   public static class PlainFile {
-    private ScratchDirectory directory;
+    private Path directory;
     private FileChannel channel;
     private ByteBuffer round;
 
     /** Creates an empty file. */
     @Setup(Level.Iteration)
     public void open(Command command) throws IOException {
-      directory = ScratchDirectory.create();
+      directory = ServerProcess.newDirectory("millrace-bench-");
       channel =
           FileChannel.open(
-              directory.path().resolve("plain"),
-              StandardOpenOption.CREATE_NEW,
-              StandardOpenOption.WRITE);
+              directory.resolve("plain"), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
       round = ByteBuffer.allocateDirect((int) command.bytes.bytes() * ROUND);
     }
 
-    void writeAll() throws IOException {
-      while (round.hasRemaining()) {
-        if (channel.write(round) < 0) {
-          throw new IOException("nothing was written");
+    /** Writes all records, so many in each system call. */
+    long write(Command command, int recordsPerWrite) throws IOException {
+      ByteBuffer bytes = command.bytes.view();
+      for (int i = 0; i < RECORDS; i += recordsPerWrite) {
+        for (int record = 0; record < recordsPerWrite; record++) {
+          round.put(bytes.rewind());
         }
+        round.flip();
+        while (round.hasRemaining()) {
+          channel.write(round);
+        }
+        round.clear();
       }
-      round.clear();
-    }
-
-    void end(Command command) throws IOException {
       if (command.end == End.DURABLE) {
         channel.force(false);
       }
+      return channel.position();
     }
 
     /** Deletes the file. */
     @TearDown(Level.Iteration)
     public void close() throws IOException {
       channel.close();
-      directory.close();
+      ServerProcess.delete(directory);
     }
   }
 
   /** The Chronicle Queue baseline. */
   @State(Scope.Thread)
-  @SuppressWarnings("NullAway.Init")
   public static class Chronicle {
-    private ScratchDirectory directory;
+    private Path directory;
     private ChronicleQueue queue;
     private ExcerptAppender appender;
     private Bytes<?> excerpt;
@@ -148,9 +144,9 @@ public class SegmentAppendBenchmark {
     /** Creates an empty queue. */
     @Setup(Level.Iteration)
     public void open() {
-      directory = ScratchDirectory.create();
+      directory = ServerProcess.newDirectory("millrace-bench-");
       queue =
-          SingleChronicleQueueBuilder.single(directory.path().toFile())
+          SingleChronicleQueueBuilder.single(directory.toFile())
               .rollCycle(RollCycles.FAST_DAILY)
               .build();
       appender = queue.createAppender();
@@ -163,7 +159,7 @@ public class SegmentAppendBenchmark {
       excerpt.releaseLast();
       appender.close();
       queue.close();
-      directory.close();
+      ServerProcess.delete(directory);
     }
   }
 
@@ -190,29 +186,14 @@ public class SegmentAppendBenchmark {
   @Benchmark
   @OperationsPerInvocation(RECORDS)
   public long fileChannel(Command command, PlainFile file) throws IOException {
-    ByteBuffer bytes = command.bytes.view();
-    for (int i = 0; i < RECORDS; i++) {
-      file.round.put(bytes.rewind()).flip();
-      file.writeAll();
-    }
-    file.end(command);
-    return file.channel.position();
+    return file.write(command, 1);
   }
 
   /** Baseline: one write per 64 records. */
   @Benchmark
   @OperationsPerInvocation(RECORDS)
   public long fileChannelByRound(Command command, PlainFile file) throws IOException {
-    ByteBuffer bytes = command.bytes.view();
-    for (int i = 0; i < RECORDS; i++) {
-      file.round.put(bytes.rewind());
-      if (i % ROUND == ROUND - 1) {
-        file.round.flip();
-        file.writeAll();
-      }
-    }
-    file.end(command);
-    return file.channel.position();
+    return file.write(command, ROUND);
   }
 
   /** Baseline: appends each record to a Chronicle Queue as a separate entry. */

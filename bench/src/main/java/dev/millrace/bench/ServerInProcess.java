@@ -1,5 +1,6 @@
 package dev.millrace.bench;
 
+import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.PlainClient;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigFileException;
@@ -10,6 +11,7 @@ import dev.millrace.engine.server.Server;
 import dev.millrace.process.ServerProcess;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -20,22 +22,13 @@ import java.util.List;
  * <p>Owned by: the benchmark's thread.
  */
 final class ServerInProcess {
-  private final ScratchDirectory directory = ScratchDirectory.create();
+  private final Path directory = ServerProcess.newDirectory("millrace-bench-");
   private final Server server;
   private final PlainClient client;
 
   ServerInProcess(String... directives) throws IOException, ConfigFileException {
-    List<String> arguments =
-        new ArrayList<>(
-            List.of(
-                "--bind",
-                "127.0.0.1",
-                "--port",
-                Integer.toString(ServerProcess.freePort()),
-                "--dir",
-                directory.path().toString(),
-                "--save",
-                ""));
+    List<String> arguments = new ArrayList<>(List.of("--dir", directory.toString(), "--save", ""));
+    arguments.addAll(Contender.words("--bind 127.0.0.1 --port " + ServerProcess.freePort()));
     arguments.addAll(List.of(directives));
     Plugins plugins = new Plugins(List.of());
     Config config = new Config();
@@ -54,14 +47,12 @@ final class ServerInProcess {
     return client;
   }
 
-  long offset() throws IOException {
-    return client.info("replication", "master_repl_offset");
-  }
-
   void stop() throws IOException, InterruptedException {
-    try (directory) {
+    try {
       client.close();
       server.stop();
+    } finally {
+      ServerProcess.delete(directory);
     }
   }
 }

@@ -24,6 +24,11 @@ public record Lineup(List<Contender> ours, List<Contender> others, List<Contende
     return peers.stream().anyMatch(peer -> peer.program().equals(contender.program()));
   }
 
+  /** Whether the contender is this build, or another that is given as "PATH/millrace server". */
+  public boolean runsMillrace(Contender contender) {
+    return ours.contains(contender) || contender.program().contains("server");
+  }
+
   /**
    * Chooses the executable of a contender's stock replica. A peer gets its own, because an older
    * Redis could not load its RDB file.
@@ -50,6 +55,10 @@ public record Lineup(List<Contender> ours, List<Contender> others, List<Contende
   /** The titles of the contenders whose ratios are reported. */
   public List<String> ratedTitles() {
     return titles(all()).stream().filter(title -> !peerTitles().contains(title)).toList();
+  }
+
+  public List<String> titles() {
+    return titles(all());
   }
 
   public static List<String> titles(List<Contender> contenders) {

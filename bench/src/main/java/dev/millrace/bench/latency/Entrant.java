@@ -6,6 +6,7 @@ import dev.millrace.bench.load.NativeLoad;
 import dev.millrace.bench.load.Run;
 import dev.millrace.bench.servers.PlainClient;
 import dev.millrace.bench.servers.ProcessFacts;
+import dev.millrace.bench.servers.Saves;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -36,9 +37,9 @@ final class Entrant implements Saver, Closeable {
    */
   private static final long SETTLE_MILLIS = 2;
 
-  private final RunningServer server;
-  private final ProcessFacts process;
-  private final PlainClient admin;
+  final RunningServer server;
+  final ProcessFacts process;
+  final PlainClient admin;
   private final NativeLoad load;
 
   /** Takes ownership of the load generator, but not of the server. */
@@ -52,22 +53,6 @@ final class Entrant implements Saver, Closeable {
   @Override
   public String title() {
     return server.title();
-  }
-
-  RunningServer server() {
-    return server;
-  }
-
-  ProcessFacts process() {
-    return process;
-  }
-
-  PlainClient admin() {
-    return admin;
-  }
-
-  String generatorIo() {
-    return load.title();
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.millrace.bench.latency;
 
 import static dev.millrace.bench.comparison.Markdown.format;
+import static dev.millrace.bench.servers.Time.nanos;
 
 import dev.millrace.bench.comparison.Comparison;
 import dev.millrace.bench.comparison.Lineup;
@@ -12,6 +13,7 @@ import dev.millrace.bench.load.LoadGenerator;
 import dev.millrace.bench.load.Traffic;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.PlainClient;
+import dev.millrace.bench.servers.Saves;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,9 +31,6 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "bench/latency peak",
-    mixinStandardHelpOptions = true,
-    sortOptions = false,
-    showDefaultValues = true,
     description =
         "Compare latency, CPU time and disk writes in a write peak, with AOF rewrites,"
             + " save points and a replica.")
@@ -47,9 +46,9 @@ final class Peak extends LatencyCommand {
       return new Work(
           saves.rewrites(),
           saves.snapshots(),
-          entrant.admin().info("stats", "sync_full"),
-          entrant.process().diskWriteBytes(),
-          entrant.process().cancelledWriteBytes());
+          entrant.admin.info("stats", "sync_full"),
+          entrant.process.diskWriteBytes(),
+          entrant.process.cancelledWriteBytes());
     }
 
     Work since(Work earlier) {
@@ -96,10 +95,6 @@ final class Peak extends LatencyCommand {
 
   private final List<Result> results = new ArrayList<>();
 
-  Peak(Contender checkout) {
-    super(checkout);
-  }
-
   @Override
   protected void readOptions() {
     super.readOptions();
@@ -131,28 +126,27 @@ final class Peak extends LatencyCommand {
       Entrant entrant =
           startEntrant(contender, settings(contender), generator, TRAFFIC, keys, resources);
       String replica = lineup.replicaProgram(contender, lineupOptions.redisServer());
-      entrant.server().attachReplica(replica, machine.serverPrefix());
-      entrant.server().awaitReplicas();
+      entrant.server.attachReplica(replica, machine.serverPrefix());
+      entrant.server.awaitReplicas();
       entrant.warmUpAtRate(warmupNanos(), perSecond);
       // Rewrite the AOF first, so that every server starts from the same state regardless of its
       // warm-up.
       entrant.awaitNoSave();
-      entrant.admin().call("BGREWRITEAOF");
-      entrant.server().awaitReplicas();
+      entrant.admin.call("BGREWRITEAOF");
+      entrant.server.awaitReplicas();
       Work before = Work.of(entrant);
       startBusyLoop(resources);
       progress.println("measuring " + contender.title());
       Sample sample = entrant.atRateFromNow(nanos(seconds), perSecond, Long.hashCode(seed));
       Work work = Work.of(entrant).since(before);
-      entrant.server().awaitReplicas();
+      entrant.server.awaitReplicas();
       return new Result(contender.title(), sample, work);
     }
   }
 
   /** Millrace would postpone the rewrites that this measures. Other servers lack the directive. */
   private List<String> settings(Contender contender) {
-    // Another build is given with --also, as "PATH/millrace server".
-    return lineup.ours().contains(contender) || contender.program().contains("server")
+    return lineup.runsMillrace(contender)
         ? List.of("--appendonly", "yes", "--auto-aof-rewrite-postpone", "no")
         : List.of("--appendonly", "yes");
   }
@@ -180,7 +174,7 @@ final class Peak extends LatencyCommand {
             seconds,
             keys,
             TRAFFIC.valueBytes(),
-            describeDirectives(),
+            lineupOptions.describeDirectives(),
             lineupOptions.redisServer());
     return head + describeConditions() + (results.isEmpty() ? "" : tables());
   }
@@ -198,7 +192,7 @@ final class Peak extends LatencyCommand {
   }
 
   private String diskTable(Lineup measured) {
-    List<String> titles = Lineup.titles(measured.all());
+    List<String> titles = measured.titles();
     double best =
         results.stream()
             .filter(result -> measured.peerTitles().contains(result.title))

@@ -1,6 +1,7 @@
 package dev.millrace.bench.replication;
 
 import dev.millrace.bench.servers.PlainClient;
+import dev.millrace.bench.servers.Replica;
 import java.io.IOException;
 import java.util.Base64;
 import java.util.HexFormat;
@@ -45,16 +46,12 @@ final class ShopWrites {
 
   /** Writes until the server's replication stream has grown by at least {@code bytes}. */
   void write(PlainClient client, long bytes) throws IOException {
-    long end = offset(client) + bytes;
-    for (long left = bytes; left > 0; left = end - offset(client)) {
+    long end = Replica.masterOffset(client) + bytes;
+    for (long left = bytes; left > 0; left = end - Replica.masterOffset(client)) {
       // Estimate how many commands are still needed, at 1000 bytes each. Real commands are shorter,
       // so the estimate is never too high.
       client.fill(Math.max(BATCH, left / 1000), _ -> next());
     }
-  }
-
-  private static long offset(PlainClient client) throws IOException {
-    return client.info("replication", "master_repl_offset");
   }
 
   /** Returns the next random write, encoded by {@link PlainClient#command}. */
@@ -74,25 +71,10 @@ final class ShopWrites {
       return PlainClient.command(
           "ZINCRBY", "trending:" + any(LOCALES, random), "1", sku(skewed(5000, 2)));
     }
-    return PlainClient.command(
-        "XADD",
-        "events:" + random.nextInt(16),
-        "MAXLEN",
-        "~",
-        "10000",
-        "*",
-        "id",
-        uuid(random),
-        "type",
-        any(EVENTS, random),
-        "user",
-        Integer.toString(random.nextInt(1 << 24)),
-        "path",
-        page(),
-        "ts",
-        Long.toString(nowMillis()),
-        "ms",
-        Integer.toString(random.nextInt(512)));
+    String event = "XADD events:" + random.nextInt(16) + " MAXLEN ~ 10000 * id " + uuid(random);
+    event += " type " + any(EVENTS, random) + " user " + random.nextInt(1 << 24);
+    event += " path " + page() + " ts " + nowMillis() + " ms " + random.nextInt(512);
+    return PlainClient.command(event.split(" ", -1));
   }
 
   /** The SET command for the given session. */

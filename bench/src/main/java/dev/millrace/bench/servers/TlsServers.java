@@ -2,7 +2,6 @@ package dev.millrace.bench.servers;
 
 import dev.millrace.process.ServerProcess;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,26 +11,25 @@ public final class TlsServers {
   private static final String PORT = "--tls-port";
   private static final String REPLICATION = "--tls-replication";
 
+  private static final String OPENSSL =
+      "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
+          + " -subj /CN=localhost -keyout server.key -out server.crt";
+
   private TlsServers() {}
 
   /** Gives each server a TLS port and a shared certificate generated with {@code openssl}. */
   public static List<Contender> of(List<Contender> servers)
       throws IOException, InterruptedException {
     Path directory = ServerProcess.newDirectory("millrace-bench-tls-");
-    makeCertificate(directory);
+    Programs.output(new ProcessBuilder(Contender.words(OPENSSL)).directory(directory.toFile()));
     List<Contender> all = new ArrayList<>();
     for (Contender server : servers) {
-      List<String> directives =
-          List.of(
-              PORT,
-              Integer.toString(ServerProcess.freePort()),
-              "--tls-cert-file",
-              directory.resolve("server.crt").toString(),
-              "--tls-key-file",
-              directory.resolve("server.key").toString(),
-              "--tls-auth-clients",
-              "no");
-      all.add(server.with(server.title(), directives));
+      all.add(
+          server
+              .with(List.of(PORT, Integer.toString(ServerProcess.freePort())))
+              .with(List.of("--tls-cert-file", directory.resolve("server.crt").toString()))
+              .with(List.of("--tls-key-file", directory.resolve("server.key").toString()))
+              .with(List.of("--tls-auth-clients", "no")));
     }
     return all;
   }
@@ -43,15 +41,9 @@ public final class TlsServers {
   public static Contender forReplication(Contender server)
       throws IOException, InterruptedException {
     Contender secured = of(List.of(server)).getFirst();
-    return secured.with(
-        server.title(),
-        List.of(
-            "--tls-auth-clients",
-            "yes",
-            REPLICATION,
-            "yes",
-            "--tls-ca-cert-file",
-            value(secured, "--tls-cert-file")));
+    return secured
+        .with(List.of("--tls-auth-clients", "yes", REPLICATION, "yes"))
+        .with(List.of("--tls-ca-cert-file", value(secured, "--tls-cert-file")));
   }
 
   public static boolean replicatesByTls(Contender server) {
@@ -61,7 +53,7 @@ public final class TlsServers {
   /** The same program and settings, but with a TLS port of its own if it needs one. */
   public static Contender replicaOf(Contender master) {
     return replicatesByTls(master)
-        ? master.with(master.title(), List.of(PORT, Integer.toString(ServerProcess.freePort())))
+        ? master.with(List.of(PORT, Integer.toString(ServerProcess.freePort())))
         : master;
   }
 
@@ -72,20 +64,5 @@ public final class TlsServers {
 
   private static String value(Contender server, String directive) {
     return server.ownDirectives().get(server.ownDirectives().lastIndexOf(directive) + 1);
-  }
-
-  private static void makeCertificate(Path directory) throws IOException, InterruptedException {
-    String command =
-        "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
-            + " -subj /CN=localhost -keyout server.key -out server.crt";
-    Process openssl =
-        new ProcessBuilder(command.split(" ", -1))
-            .directory(directory.toFile())
-            .redirectErrorStream(true)
-            .start();
-    String output = new String(openssl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    if (openssl.waitFor() != 0) {
-      throw new IOException("openssl did not create a certificate: " + output);
-    }
   }
 }

@@ -1,14 +1,20 @@
 package dev.millrace.bench.sidebyside;
 
+import static dev.millrace.bench.comparison.Markdown.format;
+
+import dev.millrace.bench.comparison.Figures;
 import dev.millrace.bench.comparison.Markdown;
+import dev.millrace.bench.comparison.Progress;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
+import dev.millrace.bench.servers.ThreadTimes;
 import java.io.IOException;
-import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -79,46 +85,48 @@ final class JsonSizes {
   private JsonSizes() {}
 
   /**
-   * Runs all commands once to warm up the JIT compiler, then {@code rounds} more times, and prints
-   * the medians.
+   * Runs all commands once to warm up the JIT compiler, then {@code rounds} more times, and returns
+   * a table of the medians.
    */
-  static void measure(int rounds, PrintWriter progress) throws IOException, InterruptedException {
+  static String measure(Contender millrace, int rounds, Progress progress)
+      throws IOException, InterruptedException {
     List<String> noSnapshots = List.of("--auto-aof-rewrite-percentage", "0", "--save", "");
-    long[][][] onMaster = new long[COMMANDS.size()][BYTES.length][rounds + 1];
-    long[][][] onReplica = new long[COMMANDS.size()][BYTES.length][rounds + 1];
-    try (MeasuredServer master = new MeasuredServer(Contender.millrace(), List.of(), noSnapshots);
-        MeasuredServer replica = new MeasuredServer(Contender.millrace(), List.of(), noSnapshots);
-        PlainClient client = new PlainClient(master.port());
-        PlainClient replicaClient = new PlainClient(replica.port())) {
-      replicaClient.call("REPLICAOF 127.0.0.1 " + master.port());
+    Map<String, List<Figures>> runs = new LinkedHashMap<>();
+    try (MeasuredServer master = new MeasuredServer(millrace, List.of(), noSnapshots);
+        MeasuredServer replica = new MeasuredServer(millrace, List.of(), noSnapshots);
+        PlainClient client = new PlainClient(master.port())) {
+      replica.call("REPLICAOF 127.0.0.1 " + master.port());
       for (int bytes : BYTES) {
         replicated(client, encode("SET original" + bytes + " $ DOCUMENT", bytes));
       }
       for (int round = 0; round <= rounds; round++) {
         progress.println("round " + round + " of " + rounds);
-        for (int test = 0; test < COMMANDS.size(); test++) {
-          for (int size = 0; size < BYTES.length; size++) {
-            String command = encode(COMMANDS.get(test), BYTES[size]);
-            replicated(
-                client, PlainClient.command("COPY", "original" + BYTES[size], "k", "REPLACE"));
-            long masterBefore = master.facts().threadCpuNanos("executor");
-            long replicaBefore = replica.facts().threadCpuNanos("executor");
+        for (String template : COMMANDS) {
+          Figures run = new Figures();
+          for (int bytes : BYTES) {
+            String command = encode(template, bytes);
+            replicated(client, PlainClient.command("COPY", "original" + bytes, "k", "REPLACE"));
+            double masterBefore = executorMillis(master);
+            double replicaBefore = executorMillis(replica);
             replicated(client, command);
-            onMaster[test][size][round] = master.facts().threadCpuNanos("executor") - masterBefore;
-            onReplica[test][size][round] =
-                replica.facts().threadCpuNanos("executor") - replicaBefore;
+            run.put("master" + bytes, executorMillis(master) - masterBefore, 1);
+            run.put("replica" + bytes, executorMillis(replica) - replicaBefore, 1);
           }
+          runs.computeIfAbsent(template, _ -> new ArrayList<>()).add(run);
         }
       }
     }
-    System.out.print(
-        Markdown.head(
-            "command | master: ms at 100 KB, 1 MB, 10 MB | growth | replica: ms | growth"));
-    for (int test = 0; test < COMMANDS.size(); test++) {
-      System.out.print(
-          Markdown.row(
-              "`%s` | %s | %s", COMMANDS.get(test), cells(onMaster[test]), cells(onReplica[test])));
-    }
+    List<String> rows = new ArrayList<>();
+    runs.forEach((command, all) -> {
+      Figures medians = Figures.medians(all.subList(1, all.size()));
+      rows.add("`" + command + "`" + cells(medians, "master") + cells(medians, "replica"));
+    });
+    String head = "command | master: ms at 100 KB, 1 MB, 10 MB | growth | replica: ms | growth";
+    return Markdown.table("The executor's CPU time", head, rows);
+  }
+
+  private static double executorMillis(MeasuredServer server) throws IOException {
+    return new ThreadTimes(server.facts().pid()).nanos("executor"::equals) / 1e6;
   }
 
   private static void replicated(PlainClient client, String command) throws IOException {
@@ -126,22 +134,12 @@ final class JsonSizes {
     client.call("WAIT 1 0");
   }
 
-  private static String cells(long[][] nanos) {
-    double[] millis =
-        Arrays.stream(nanos)
-            .mapToDouble(rounds ->
-                Arrays.stream(rounds).skip(1).sorted().toArray()[(rounds.length - 1) / 2] / 1e6)
-            .toArray();
-    return millis[2] < IDLE_MILLIS
-        ? " | "
-        : String.format(
-            Locale.ROOT,
-            "%.1f, %.1f, %.1f | %.1f, %.1f",
-            millis[0],
-            millis[1],
-            millis[2],
-            millis[1] / millis[0],
-            millis[2] / millis[1]);
+  private static String cells(Figures medians, String side) {
+    double[] ms = Arrays.stream(BYTES).mapToDouble(bytes -> medians.get(side + bytes)).toArray();
+    String cells = " | %.1f, %.1f, %.1f | %.1f, %.1f";
+    return ms[2] < IDLE_MILLIS
+        ? " | | "
+        : format(cells, ms[0], ms[1], ms[2], ms[1] / ms[0], ms[2] / ms[1]);
   }
 
   private static String encode(String template, int bytes) {
