@@ -39,7 +39,7 @@ class ReplicasTest {
     replicas.reconnected(replica, id, offset, nowMillis);
     replica.follows(ID);
     replicas.attach(replica);
-    replica.state(Replica.State.ONLINE);
+    replica.enter(Replica.State.ONLINE);
     return replica;
   }
 

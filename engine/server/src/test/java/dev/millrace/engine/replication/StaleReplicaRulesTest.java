@@ -42,7 +42,7 @@ class StaleReplicaRulesTest {
         replicas.of(new Client(1, null, new ReplyWriter(pool, new DroppedReplies()), 0));
     replica.announcedAddress("10.0.0.7");
     replica.listeningPort(6379 + lags.size());
-    replica.state(Replica.State.ONLINE);
+    replica.enter(Replica.State.ONLINE);
     replicas.attach(replica);
     lags.put(replica, lagMillis);
     return replica;
