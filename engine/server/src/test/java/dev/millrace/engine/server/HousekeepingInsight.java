@@ -115,7 +115,7 @@ public final class HousekeepingInsight {
         found.accept("a field of " + describe(database, entry, atMillis));
       }
     }
-    return fields.length + (Entry.hasExpiry(entry) ? 1 : 0);
+    return fields.length + (Entry.hasExpiry(entry) ? 1L : 0L);
   }
 
   private static String describe(Database database, long entry, long atMillis) {
