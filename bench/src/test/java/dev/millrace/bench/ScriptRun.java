@@ -14,7 +14,8 @@ import picocli.CommandLine.ExitCode;
 public record ScriptRun(int status, String report, String progress) {
   /** Runs a command line whose arguments have no spaces, followed by {@code more}. */
   public static ScriptRun of(String commandLine, String... more) {
-    return of(new Contender("Millrace", LiveServer.program(), List.of()), commandLine, more);
+    List<String> unrehearsed = List.of("--warm-up", "no");
+    return of(new Contender("Millrace", LiveServer.program(), unrehearsed), commandLine, more);
   }
 
   public static ScriptRun of(Contender millrace, String commandLine, String... more) {

@@ -90,11 +90,11 @@ public final class ApplicationsRun extends ComparisonCommand {
     String title = application.title();
     try (Resources resources = new Resources();
         Driver driver = application.start(progress::println)) {
-
       Map<Contender, RunningServer> servers = new LinkedHashMap<>();
       for (Contender each : lineup.all()) {
         RunningServer server = start(each, Durability.EVERYSEC.directives(), resources);
         server.call("CONFIG SET repl-diskless-sync-delay 0");
+        server.awaitRehearsal(progress);
         servers.put(each, server);
       }
       Measurement measurement =

@@ -79,10 +79,12 @@ public final class CommandsRun extends ComparisonCommand {
     try (Resources resources = new Resources()) {
       Map<String, RunningServer> servers = new LinkedHashMap<>();
       for (Contender each : lineup.all()) {
-
         Contender started =
             workloads.getFirst().kind() == Kind.CLUSTER ? ClusterNodes.of(each) : each;
         servers.put(each.title(), start(started, Durability.EVERYSEC.directives(), resources));
+      }
+      for (RunningServer server : servers.values()) {
+        server.awaitRehearsal(progress);
       }
       Measurement measurement =
           new Measurement(

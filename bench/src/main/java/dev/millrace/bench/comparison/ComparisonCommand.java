@@ -67,7 +67,6 @@ public abstract class ComparisonCommand implements Callable<Integer> {
   public final Integer call() throws IOException, InterruptedException {
     try {
       lineup = lineupOptions.lineup(checkout, defaultContenders, progress::println);
-
       readOptions();
     } catch (IllegalArgumentException e) {
       throw new ParameterException(spec.commandLine(), e.getMessage(), e);

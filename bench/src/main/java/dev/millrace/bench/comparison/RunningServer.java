@@ -8,6 +8,7 @@ import dev.millrace.bench.servers.PlainClient;
 import dev.millrace.bench.servers.ProcessFacts;
 import dev.millrace.bench.servers.Replica;
 import dev.millrace.bench.servers.ThreadTimes;
+import dev.millrace.bench.servers.Time;
 import dev.millrace.bench.servers.TlsServers;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -96,6 +97,16 @@ public final class RunningServer {
       throws IOException, InterruptedException {
     replicas.add(Replica.stock(program, prefix, server.port()));
     resources.add(replicas.getLast()::close);
+  }
+
+  /** Waits for Millrace's rehearsal, whose CPU time would otherwise fall into the turns. */
+  public void awaitRehearsal(Progress progress) throws IOException, InterruptedException {
+    Time.Condition isOver =
+        () -> !client().call("INFO server").matches("(?s).*warm_up_state:(waiting|running).*");
+    if (!isOver.holds()) {
+      progress.println(title() + " rehearses for up to 3 minutes; --millrace warm-up=no skips it");
+      Time.await("the rehearsal, which needs an idle machine", 1000, 900, isOver);
+    }
   }
 
   public MeasuredServer process() {

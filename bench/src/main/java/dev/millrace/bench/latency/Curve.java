@@ -82,6 +82,9 @@ final class Curve extends LatencyCommand {
       }
       notePersistence(entrants);
       for (Entrant entrant : entrants) {
+        entrant.server.awaitRehearsal(progress);
+      }
+      for (Entrant entrant : entrants) {
         progress.println("warming up " + entrant.title());
         entrant.warmUp(warmupNanos());
         entrant.warmUpAtRate(warmupNanos(), WARMUP_PER_SECOND);

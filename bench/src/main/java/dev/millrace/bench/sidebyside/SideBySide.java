@@ -133,6 +133,9 @@ public final class SideBySide extends ComparisonCommand {
           servers.getLast().attachReplica(replica, machine.serverPrefix());
         }
       }
+      for (RunningServer server : servers) {
+        server.awaitRehearsal(progress);
+      }
       for (int i = 0; i < workloads.size(); i++) {
         Workload workload = workloads.get(i);
         progress.println("%d of %d: %s".formatted(i + 1, workloads.size(), workload.title()));

@@ -66,6 +66,15 @@ class CommandsRunTest {
   }
 
   @Test
+  @Tag("long")
+  void theTurnsShouldBeginAfterTheRehearsal() {
+    ScriptRun run = run(SHORT + "--only ^GET --millrace warm-up=yes");
+
+    assertThat(run.success()).contains("GET");
+    assertThat(run.progress()).contains("Millrace rehearses");
+  }
+
+  @Test
   @Tag("server")
   @Tag("long")
   void everyWorkloadShouldRunWithoutErrors(@TempDir Path directory) {
