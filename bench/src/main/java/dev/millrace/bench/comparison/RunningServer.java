@@ -102,9 +102,9 @@ public final class RunningServer {
   /** Waits for Millrace's rehearsal, whose CPU time would otherwise fall into the turns. */
   public void awaitRehearsal(Progress progress) throws IOException, InterruptedException {
     Time.Condition isOver =
-        () -> !client().call("INFO server").matches("(?s).*warm_up_state:(waiting|running).*");
+        () -> !client().info("server").getOrDefault("warm_up_state", "").matches("waiting|running");
     if (!isOver.holds()) {
-      progress.println(title() + " rehearses for up to 3 minutes; --millrace warm-up=no skips it");
+      progress.println(title() + " rehearses for about 3 minutes; --millrace warm-up=no skips it");
       Time.await("the rehearsal, which needs an idle machine", 1000, 900, isOver);
     }
   }

@@ -68,10 +68,10 @@ class CommandsRunTest {
   @Test
   @Tag("long")
   void theTurnsShouldBeginAfterTheRehearsal() {
-    ScriptRun run = run(SHORT + "--only ^GET --millrace warm-up=yes");
+    long start = System.nanoTime();
+    assertThat(run(SHORT + "--only ^GET --millrace warm-up=yes").success()).contains("GET");
 
-    assertThat(run.success()).contains("GET");
-    assertThat(run.progress()).contains("Millrace rehearses");
+    assertThat((System.nanoTime() - start) / 1e9).as("seconds; the turns need 5").isGreaterThan(60);
   }
 
   @Test
