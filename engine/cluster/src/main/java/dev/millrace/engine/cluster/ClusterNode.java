@@ -150,6 +150,7 @@ final class ClusterNode implements Membership, AutoCloseable {
     // Run this first, because it finds out which local keys are only copies from a slot migration.
     // The steps below would otherwise mistake them for this node's own keys.
     components().imports.tick();
+    host.markLost();
     if (ticks == 0) {
       cluster.dataLoaded();
       components().bus.open();

@@ -5,6 +5,7 @@ import dev.millrace.engine.cluster.state.Host;
 import dev.millrace.engine.cluster.state.SlotRange;
 import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.Body;
+import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.Pauses;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.keyspace.Keyspace;
@@ -90,7 +91,7 @@ final class ServerHost implements Host {
 
   @Override
   public boolean isFollowing() {
-    return isLedByVoters() || server().role().link() != null;
+    return isLedByVoters() || server().role().isReplica();
   }
 
   /**
@@ -103,6 +104,7 @@ final class ServerHost implements Host {
 
   @Override
   public void follow(Address master) {
+    lost.clear();
     if (!isLedByVoters()) {
       server().role().follow(new Directives(server().config()).replicationAddress(master));
     }
@@ -141,7 +143,7 @@ final class ServerHost implements Host {
     // A consensus follower reports zero keys, because its keys belong to its leader. The cluster
     // may still list the follower as a master, and a master with keys is not allowed to become a
     // replica.
-    boolean hasOwn = !isLedByVoters() || server().role().link() == null;
+    boolean hasOwn = !isLedByVoters() || !server().role().isReplica();
     return hasOwn ? server().keyspace().slots().keys() : 0;
   }
 
@@ -163,9 +165,12 @@ final class ServerHost implements Host {
   /**
    * Marks the slots that this node has lost, so that their keys are deleted later (see {@link
    * Copies}). Each mark is stored as an extra key, so this marks whole slot ranges instead of
-   * single slots.
+   * single slots. The slots stay pending while the server is a replica, which may not write.
    */
-  private void markLost() {
+  void markLost() {
+    if (lost.isEmpty() || server().role().isReplica()) {
+      return;
+    }
     BitSet copied = new BitSet();
     for (SlotRange range : SlotRange.of(lost)) {
       if (IntStream.rangeClosed(range.first(), range.last()).anyMatch(slot -> keys(slot) > 0)) {
@@ -180,6 +185,9 @@ final class ServerHost implements Host {
 
   @Override
   public void deleteCopies(int slot) {
+    if (copies().has(slot) && server().role().isReplica()) {
+      throw new CommandError("ERR Please use SETSLOT only with masters.");
+    }
     copies().forget(slot);
   }
 

@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a cluster in which each shard is a consensus group, and the voters elect the masters. */
 @Timeout(180)
@@ -154,6 +156,58 @@ class ShardsTest {
     } finally {
       nodes.forEach(LiveServer::close);
     }
+  }
+
+  /** The former leader is still a master in its nodes.conf, and loses its slots in steps. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void l5_aFormerLeaderShouldKeepItsDataIfASlotHasMovedWhileItWasDown(boolean hasGainedSlot)
+      throws Exception {
+    int port = ServerProcess.freePort();
+    try (VoterProcess voter = new VoterProcess(port, VoterProcess.address(port))) {
+      startNode(nodes, voter, "shard0");
+      eventually(() -> state(0), "leading");
+      startNode(nodes, voter, "shard0");
+      startNode(nodes, voter, "shard1");
+      eventually(() -> state(2), "leading");
+      RespClient first = nodes.get(0).connect();
+      RespClient successor = nodes.get(1).connect();
+      RespClient other = nodes.get(2).connect();
+      first.text("CLUSTER", "ADDSLOTSRANGE", 0, 16381);
+      other.text("CLUSTER", "ADDSLOTSRANGE", 16382, 16383);
+      String bus = other.text("CONFIG", "GET", "cluster-port").replaceAll("\\D", "");
+      first.text("CLUSTER", "MEET", "127.0.0.1", nodes.get(2).port(), bus);
+      eventually(() -> other.call("CLUSTER", "NODES"), "slave");
+      eventually(() -> successor.call("CLUSTER", "INFO"), "cluster_state:ok");
+      eventually(() -> successor.call("INFO", "consensus"), "consensus_in_sync:1");
+      eventually(() -> first.call("SET", "k", "v"), "OK");
+
+      nodes.get(0).kill();
+      eventually(() -> successor.call("GET", "k"), "v");
+      if (hasGainedSlot) {
+        moveEmptySlot(16382, other, successor);
+      } else {
+        moveEmptySlot(0, successor, other);
+      }
+      // So that the former leader hears from its successor first.
+      nodes.get(2).kill();
+      nodes.get(0).restart();
+      RespClient former = nodes.get(0).connect();
+      eventually(() -> former.call("INFO", "consensus"), "consensus_in_sync:1");
+
+      assertThat(former.text("DEBUG", "DIGEST")).isEqualTo(successor.text("DEBUG", "DIGEST"));
+    } finally {
+      nodes.forEach(LiveServer::close);
+    }
+  }
+
+  private static void moveEmptySlot(int slot, RespClient source, RespClient target) {
+    String from = source.text("CLUSTER", "MYID");
+    String to = target.text("CLUSTER", "MYID");
+    eventually(() -> target.call("CLUSTER", "SETSLOT", slot, "IMPORTING", from), "OK");
+    eventually(() -> source.call("CLUSTER", "SETSLOT", slot, "MIGRATING", to), "OK");
+    target.text("CLUSTER", "SETSLOT", slot, "NODE", to);
+    source.text("CLUSTER", "SETSLOT", slot, "NODE", to);
   }
 
   private static void eventually(Supplier<@Nullable Object> reply, String part) {

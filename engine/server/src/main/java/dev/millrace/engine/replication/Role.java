@@ -23,6 +23,11 @@ public interface Role {
   /** The link to the master; null when this server is a master itself. */
   @Nullable LinkStatus link();
 
+  /** Whether this server follows a master, or waits for one to be elected. */
+  default boolean isReplica() {
+    return link() != null;
+  }
+
   /** Whether this is a replica that is connected to its master. */
   default boolean isLinkUp() {
     LinkStatus link = link();

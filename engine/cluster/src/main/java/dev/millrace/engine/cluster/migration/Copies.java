@@ -22,6 +22,10 @@ import java.util.function.IntConsumer;
  * ({@link CopyMarks}) record these slots in the dataset, so that the information survives a
  * restart, a failover or a restore.
  *
+ * <p>Callers may change markers and copies only while the server is a master: a replica's own
+ * changes are in no stream, so its data would differ silently (law L5). The role in the cluster
+ * does not show that, because with voters a former leader is a replica before it loses its slots.
+ *
  * <p>Owned by: executor thread.
  */
 public final class Copies implements AutoCloseable {

@@ -55,7 +55,7 @@ public final class Imports {
     this.finders = finders;
     settings = new SourceSettings(server.machine(), server.config(), server.toServers());
     this.copies = copies;
-    leftovers = new Leftovers(cluster, copies, server.executor());
+    leftovers = new Leftovers(cluster, copies, server);
     copies.onForget(this::failImportOf);
   }
 
@@ -86,7 +86,7 @@ public final class Imports {
     if (current != null && last != null) {
       if (last.stage().isOver()) {
         end();
-      } else if (cluster.nodes().self().isReplica() && !current.hasClaimed()) {
+      } else if (isReplica() && !current.hasClaimed()) {
         cancel(last, "this node has become a replica");
       }
     }
@@ -107,6 +107,11 @@ public final class Imports {
     end();
   }
 
+  /** With voters, the server's role changes before the node's role in the cluster. */
+  private boolean isReplica() {
+    return cluster.nodes().self().isReplica() || server.role().isReplica();
+  }
+
   private boolean isBusy() {
     return current != null && !tasks.getFirst().stage().isOver();
   }
@@ -119,7 +124,7 @@ public final class Imports {
    * @param fromReplica whether to read from a replica of the source, if it has one
    */
   void begin(Call call, BitSet slots, boolean fromReplica, Supplier<String> newId) {
-    if (cluster.nodes().self().isReplica()) {
+    if (isReplica()) {
       throw new CommandError("ERR only a master can import slots");
     }
     if (isBusy()) {

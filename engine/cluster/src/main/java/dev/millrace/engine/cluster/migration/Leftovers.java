@@ -2,8 +2,8 @@ package dev.millrace.engine.cluster.migration;
 
 import dev.millrace.engine.cluster.state.Cluster;
 import dev.millrace.engine.cluster.state.Node;
+import dev.millrace.engine.plugin.PluginContext;
 import java.util.BitSet;
-import java.util.concurrent.Executor;
 
 /**
  * Deletes this node's leftover keys in slots that another master owns. Such keys remain after a
@@ -19,7 +19,7 @@ import java.util.concurrent.Executor;
 final class Leftovers {
   private final Cluster cluster;
   private final Copies copies;
-  private final Executor executor;
+  private final PluginContext server;
 
   /**
    * Before deleting a slot's leftover keys, this node checks that the owning shard will keep the
@@ -30,13 +30,13 @@ final class Leftovers {
 
   private final BitSet confirmed = new BitSet();
   private BitSet moving = new BitSet();
-  private boolean wasMaster;
+  private boolean wasWritable;
   private boolean deleting;
 
-  Leftovers(Cluster cluster, Copies copies, Executor executor) {
+  Leftovers(Cluster cluster, Copies copies, PluginContext server) {
     this.cluster = cluster;
     this.copies = copies;
-    this.executor = executor;
+    this.server = server;
   }
 
   /** Sets the slots that are being imported, so that their keys are not deleted as leftovers. */
@@ -46,20 +46,24 @@ final class Leftovers {
 
   /** Called ten times a second once the dataset is loaded. */
   void tick() {
-    boolean isMaster = cluster.nodes().self().isMaster();
-    if (isMaster && !wasMaster) {
+    // Until this node writes the markers itself, its master's stream can change them.
+    if (cluster.nodes().self().isMaster() && !wasWritable) {
       copies.loadMarkers();
     }
-    wasMaster = isMaster;
+    wasWritable = isWritable();
     BitSet left = copies.all();
     left.andNot(moving);
     asked.and(left);
     confirmed.and(left);
-    if (isMaster && !left.isEmpty() && !deleting) {
+    if (isWritable() && !left.isEmpty() && !deleting) {
       unmarkOwnedSlots(left);
       confirmOwners(left);
       deleteSome();
     }
+  }
+
+  private boolean isWritable() {
+    return cluster.nodes().self().isMaster() && !server.role().isReplica();
   }
 
   /**
@@ -103,14 +107,14 @@ final class Leftovers {
   /** Deletes one batch, then yields to other executor work. */
   private void deleteSome() {
     deleting = false;
-    if (!cluster.nodes().self().isMaster()) {
+    if (!isWritable()) {
       return;
     }
     confirmed.andNot(moving);
     for (int slot = confirmed.length() - 1; slot >= 0; slot = confirmed.previousSetBit(slot - 1)) {
       if (copies.has(slot) && copies.deleteSome(slot)) {
         deleting = true;
-        executor.execute(this::deleteSome);
+        server.executor().execute(this::deleteSome);
         return;
       }
       confirmed.clear(slot);

@@ -160,7 +160,7 @@ final class TargetNode {
    */
   void run(RequestBuffer batch) {
     requireActive();
-    requireUnclaimed();
+    requireWritable();
     requireMemory();
     String failed = server.commands().runMigrated(batch, sourceFacts);
     if (failed != null) {
@@ -169,9 +169,13 @@ final class TargetNode {
     }
   }
 
-  private void requireUnclaimed() {
+  private void requireWritable() {
     if (claimed) {
       throw new CancellationException("the slots have already been imported");
+    }
+    if (server.role().isReplica()) {
+      complete = false;
+      throw new IllegalStateException("this node has become a replica");
     }
   }
 
@@ -204,7 +208,7 @@ final class TargetNode {
   void begin(BitSet slots) {
     int[] filled =
         ask(() -> {
-          requireUnclaimed();
+          requireWritable();
           complete = false;
           copies.mark(slots);
           return slots.stream().filter(slot -> server.keyspace().slots().keys(slot) > 0).toArray();
@@ -247,7 +251,7 @@ final class TargetNode {
     if (!hasRoom()) {
       return NO_ROOM;
     }
-    requireUnclaimed();
+    requireWritable();
     long start = environment().nanoTime();
     work.run();
     return environment().nanoTime() - start;
@@ -337,7 +341,7 @@ final class TargetNode {
   @Nullable CompletableFuture<Outcome> claim(BitSet slots, Source from, long copiedOffset) {
     return ask(() -> {
       Node source = cluster.nodes().find(from.id());
-      if (source == null || !complete || !copies.areMarked(slots)) {
+      if (source == null || !complete || !copies.areMarked(slots) || server.role().isReplica()) {
         return null;
       }
       CompletableFuture<Outcome> decided = new CompletableFuture<>();
@@ -351,7 +355,7 @@ final class TargetNode {
                   outcome -> {
                     complete = false;
                     claimed = outcome == Outcome.OWNED;
-                    if (claimed) {
+                    if (claimed && !server.role().isReplica()) {
                       copies.unmark(slots);
                     }
                     decided.complete(outcome);
