@@ -98,7 +98,7 @@ final class GroupReplication {
    * then make its replication stream diverge from the new master's.
    */
   private boolean isReplicating() {
-    return server.role().link() == null && server.replication().replicas().anyEverAttached();
+    return !server.role().isReplica() && server.replication().replicas().anyEverAttached();
   }
 
   /**

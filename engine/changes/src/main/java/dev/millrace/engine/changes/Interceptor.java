@@ -254,7 +254,7 @@ final class Interceptor {
       arguments.add(call.request().bytes(i));
     }
     PluginContext context = Objects.requireNonNull(server);
-    if (context.role().link() == null && !context.role().isComplete()) {
+    if (!context.role().isReplica() && !context.role().isComplete()) {
       throw new CommandError("TRYAGAIN " + displayName() + " is starting over in a new AOF");
     }
     Replication replication = context.replication();

@@ -126,7 +126,7 @@ final class ClusterNode implements Membership, AutoCloseable {
           "Redis port number too high. Cluster communication port is 10,000 port numbers higher"
               + " than your Redis port. Your Redis port number must be 55535 or less.");
     }
-    Copies copies = new Copies(server.keyspace(), server.commands());
+    Copies copies = new Copies(cluster, server);
     Imports imports = new Imports(cluster, server, copies, KeySlots::new);
     MigrationCommand migration =
         new MigrationCommand(cluster, imports, server.machine().environment().newRandom());

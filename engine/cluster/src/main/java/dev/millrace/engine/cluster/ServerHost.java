@@ -5,7 +5,6 @@ import dev.millrace.engine.cluster.state.Host;
 import dev.millrace.engine.cluster.state.SlotRange;
 import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.Body;
-import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.Pauses;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.keyspace.Keyspace;
@@ -165,10 +164,10 @@ final class ServerHost implements Host {
   /**
    * Marks the slots that this node has lost, so that their keys are deleted later (see {@link
    * Copies}). Each mark is stored as an extra key, so this marks whole slot ranges instead of
-   * single slots. The slots stay pending while the server is a replica, which may not write.
+   * single slots. While this node may not write, the slots stay pending, and each tick tries again.
    */
   void markLost() {
-    if (lost.isEmpty() || server().role().isReplica()) {
+    if (lost.isEmpty() || !copies().isWritable()) {
       return;
     }
     BitSet copied = new BitSet();
@@ -185,9 +184,6 @@ final class ServerHost implements Host {
 
   @Override
   public void deleteCopies(int slot) {
-    if (copies().has(slot) && server().role().isReplica()) {
-      throw new CommandError("ERR Please use SETSLOT only with masters.");
-    }
     copies().forget(slot);
   }
 

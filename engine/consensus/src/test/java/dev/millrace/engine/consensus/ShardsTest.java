@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("server")
 class ShardsTest {
   private static final int PER_SHARD = 2;
+  private static final String KEY_OF_LAST_SLOT = "k10322";
 
   private final List<LiveServer> nodes = new ArrayList<>();
 
@@ -165,22 +166,9 @@ class ShardsTest {
       throws Exception {
     int port = ServerProcess.freePort();
     try (VoterProcess voter = new VoterProcess(port, VoterProcess.address(port))) {
-      startNode(nodes, voter, "shard0");
-      eventually(() -> state(0), "leading");
-      startNode(nodes, voter, "shard0");
-      startNode(nodes, voter, "shard1");
-      eventually(() -> state(2), "leading");
-      RespClient first = nodes.get(0).connect();
+      startTwoShards(voter);
       RespClient successor = nodes.get(1).connect();
       RespClient other = nodes.get(2).connect();
-      first.text("CLUSTER", "ADDSLOTSRANGE", 0, 16381);
-      other.text("CLUSTER", "ADDSLOTSRANGE", 16382, 16383);
-      String bus = other.text("CONFIG", "GET", "cluster-port").replaceAll("\\D", "");
-      first.text("CLUSTER", "MEET", "127.0.0.1", nodes.get(2).port(), bus);
-      eventually(() -> other.call("CLUSTER", "NODES"), "slave");
-      eventually(() -> successor.call("CLUSTER", "INFO"), "cluster_state:ok");
-      eventually(() -> successor.call("INFO", "consensus"), "consensus_in_sync:1");
-      eventually(() -> first.call("SET", "k", "v"), "OK");
 
       nodes.get(0).kill();
       eventually(() -> successor.call("GET", "k"), "v");
@@ -196,9 +184,67 @@ class ShardsTest {
       eventually(() -> former.call("INFO", "consensus"), "consensus_in_sync:1");
 
       assertThat(former.text("DEBUG", "DIGEST")).isEqualTo(successor.text("DEBUG", "DIGEST"));
+      nodes.get(2).restart();
+      eventually(() -> nodes.get(0).connect().call("MILLRACE", "CONSENSUS", "TAKEOVER"), "OK");
+      eventually(() -> nodes.get(0).connect().call("GET", "k"), "v");
     } finally {
       nodes.forEach(LiveServer::close);
     }
+  }
+
+  @Test
+  void l5_aDeposedLeaderShouldNeitherImportNorDeleteCopies() throws Exception {
+    int port = ServerProcess.freePort();
+    try (VoterProcess voter = new VoterProcess(port, VoterProcess.address(port))) {
+      startTwoShards(voter);
+      RespClient first = nodes.get(0).connect();
+      RespClient other = nodes.get(2).connect();
+      String source = other.text("CLUSTER", "MYID");
+      eventually(() -> other.call("SET", KEY_OF_LAST_SLOT, "v"), "OK");
+      // The import cannot finish while the source ignores PINGs on the bus.
+      other.text("DEBUG", "DROP-CLUSTER-PACKET-FILTER", 0);
+      first.text("CLUSTER", "MIGRATION", "IMPORT", 16383, 16383);
+      eventually(() -> first.call("CLUSTER", "MIGRATION", "STATUS", "ALL"), "taking-over");
+
+      // Without the source, the successor keeps the copies. The leader forgets its successor and
+      // ignores PONGs, so it cannot meet it again, and stays a master in the cluster.
+      nodes.get(2).kill();
+      first.text("DEBUG", "DROP-CLUSTER-PACKET-FILTER", 1);
+      first.text("CLUSTER", "FORGET", nodes.get(1).client().text("CLUSTER", "MYID"));
+      eventually(() -> nodes.get(1).connect().call("MILLRACE", "CONSENSUS", "TAKEOVER"), "OK");
+      RespClient former = nodes.get(0).connect();
+
+      eventually(() -> former.call("CLUSTER", "MIGRATION", "STATUS", "ALL"), "become a replica");
+      assertThat(former.wire("CLUSTER", "MIGRATION", "IMPORT", 16382, 16382))
+          .contains("only a master can import slots");
+      assertThat(former.wire("CLUSTER", "SETSLOT", 16383, "IMPORTING", source))
+          .contains("not the leader of its shard");
+      assertThat(former.text("CLUSTER", "NODES")).contains("myself,master");
+      assertThat(former.text("DEBUG", "DIGEST"))
+          .isEqualTo(nodes.get(1).connect().text("DEBUG", "DIGEST"));
+    } finally {
+      nodes.forEach(LiveServer::close);
+    }
+  }
+
+  /** Node 0 leads node 1 and has the key "k". Node 2 leads a shard with the last two slots. */
+  private void startTwoShards(VoterProcess voter) {
+    startNode(nodes, voter, "shard0");
+    eventually(() -> state(0), "leading");
+    startNode(nodes, voter, "shard0");
+    startNode(nodes, voter, "shard1");
+    eventually(() -> state(2), "leading");
+    RespClient first = nodes.get(0).connect();
+    RespClient follower = nodes.get(1).connect();
+    RespClient other = nodes.get(2).connect();
+    first.text("CLUSTER", "ADDSLOTSRANGE", 0, 16381);
+    other.text("CLUSTER", "ADDSLOTSRANGE", 16382, 16383);
+    String bus = other.text("CONFIG", "GET", "cluster-port").replaceAll("\\D", "");
+    first.text("CLUSTER", "MEET", "127.0.0.1", nodes.get(2).port(), bus);
+    eventually(() -> other.call("CLUSTER", "NODES"), "slave");
+    eventually(() -> follower.call("CLUSTER", "INFO"), "cluster_state:ok");
+    eventually(() -> follower.call("INFO", "consensus"), "consensus_in_sync:1");
+    eventually(() -> first.call("SET", "k", "v"), "OK");
   }
 
   private static void moveEmptySlot(int slot, RespClient source, RespClient target) {

@@ -90,7 +90,7 @@ public final class Failover {
     if (isInProgress()) {
       throw new CommandError("ERR FAILOVER already in progress.");
     }
-    if (role.link() != null) {
+    if (role.isReplica()) {
       throw new CommandError("ERR FAILOVER is not valid when server is a replica.");
     }
     if (replication.replicas().isEmpty()) {

@@ -211,7 +211,7 @@ public final class ReplicationCommands implements CommandGroup {
    * to master.
    */
   private void takeOver(Call call) {
-    if (role.link() == null) {
+    if (!role.isReplica()) {
       throw new CommandError("ERR PSYNC FAILOVER can't be sent to a master.");
     }
     if (!call.text(1).equalsIgnoreCase(replication.history().id().toString())) {
@@ -364,7 +364,7 @@ public final class ReplicationCommands implements CommandGroup {
       throw INVALID_PORT;
     }
     ReplicaOf master = new ReplicaOf(call.text(1), (int) port);
-    if (role.link() != null && role.master().equals(master)) {
+    if (role.isReplica() && role.master().equals(master)) {
       call.reply().simple("OK Already connected to specified master");
       return;
     }
@@ -405,7 +405,7 @@ public final class ReplicationCommands implements CommandGroup {
   private void waitForReplicas(Call call) {
     long wanted = call.longArgument(1);
     long timeout = call.longArgument(2, BAD_TIMEOUT);
-    if (role.link() != null) {
+    if (role.isReplica()) {
       throw new CommandError(
           "ERR WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if"
               + " a replica is configured to be writable (which is not the default) writes to"
@@ -426,7 +426,7 @@ public final class ReplicationCommands implements CommandGroup {
     }
     long timeout = call.longArgument(3, BAD_TIMEOUT);
     validateTimeout(call, timeout);
-    if (role.link() != null) {
+    if (role.isReplica()) {
       throw new CommandError(
           "ERR WAITAOF cannot be used with replica instances. Please also note that writes to"
               + " replicas are just local and are not propagated.");

@@ -57,7 +57,7 @@ final class ReplicationFacts implements ReplicationStatus {
 
   @Override
   public boolean isReplica() {
-    return role.link() != null;
+    return role.isReplica();
   }
 
   @Override

@@ -104,7 +104,7 @@ final class CommandGroups {
                 access,
                 config.server.redisVersion.value().text(),
                 config.mode(),
-                () -> role.link() != null,
+                role::isReplica,
                 services::forget),
             new ClientCommands(
                 core.clients(),

@@ -15,7 +15,7 @@ record NodeShutdown(Membership membership, Role role, OffExecutor background)
     implements ClusterShutdown {
   @Override
   public boolean isMaster() {
-    return role.link() == null;
+    return !role.isReplica();
   }
 
   @Override

@@ -2,7 +2,9 @@ package dev.millrace.engine.cluster.migration;
 
 import static dev.millrace.engine.rewrite.CommandWriter.ascii;
 
+import dev.millrace.engine.cluster.state.Cluster;
 import dev.millrace.engine.cluster.state.SlotRange;
+import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CopyMarks;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.keyspace.Keyspace;
@@ -10,6 +12,8 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.plugin.OwnCommands;
+import dev.millrace.engine.plugin.PluginContext;
+import dev.millrace.engine.replication.Role;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -22,9 +26,8 @@ import java.util.function.IntConsumer;
  * ({@link CopyMarks}) record these slots in the dataset, so that the information survives a
  * restart, a failover or a restore.
  *
- * <p>Callers may change markers and copies only while the server is a master: a replica's own
- * changes are in no stream, so its data would differ silently (law L5). The role in the cluster
- * does not show that, because with voters a former leader is a replica before it loses its slots.
+ * <p>It refuses every change of markers and copies unless it {@link #isWritable}: a replica's own
+ * changes are in no stream, so its data would differ silently (law L5).
  *
  * <p>Owned by: executor thread.
  */
@@ -34,6 +37,8 @@ public final class Copies implements AutoCloseable {
   private static final byte[] UNLINK = ascii("UNLINK");
   private static final int KEYS_PER_BATCH = 100;
 
+  private final Cluster cluster;
+  private final Role role;
   private final Keyspace keyspace;
   private final OwnCommands commands;
   private final Region name = new Region(CopyMarks.NAME_BYTES);
@@ -41,10 +46,26 @@ public final class Copies implements AutoCloseable {
   private IntConsumer beforeForget = _ -> {};
 
   /** Creates an empty tracker; {@link #loadMarkers} restores its state from the dataset. */
-  public Copies(Keyspace keyspace, OwnCommands commands) {
-    this.keyspace = keyspace;
-    this.commands = commands;
+  public Copies(Cluster cluster, PluginContext server) {
+    this.cluster = cluster;
+    role = server.role();
+    keyspace = server.keyspace();
+    commands = server.commands();
     keyspace.slots().copies(slots);
+  }
+
+  /**
+   * Whether this node is a master, both in the cluster and in replication. With voters the two can
+   * differ: a former leader is a replica before it loses its slots.
+   */
+  public boolean isWritable() {
+    return cluster.nodes().self().isMaster() && !role.isReplica();
+  }
+
+  private void requireWritable() {
+    if (!isWritable()) {
+      throw new CommandError("ERR this node is not the leader of its shard");
+    }
   }
 
   /** Whether this node's keys in the slot are only copies of another master's keys. */
@@ -63,6 +84,7 @@ public final class Copies implements AutoCloseable {
    * range.
    */
   public void mark(BitSet copied) {
+    requireWritable();
     List<byte[]> command = new ArrayList<>(List.of(MSET));
     for (SlotRange range : SlotRange.of(copied)) {
       command.add(CopyMarks.name(range.first()));
@@ -77,6 +99,7 @@ public final class Copies implements AutoCloseable {
    * their data no longer counts as a copy.
    */
   void unmark(BitSet owned) {
+    requireWritable();
     List<byte[]> command = new ArrayList<>(List.of(DEL));
     SlotRange.of(owned).forEach(range -> command.add(CopyMarks.name(range.first())));
     commands.run(0, command);
@@ -143,6 +166,7 @@ public final class Copies implements AutoCloseable {
       slots.clear(slot);
       return false;
     }
+    requireWritable();
     byte[] mark = CopyMarks.name(slot);
     List<byte[]> command = new ArrayList<>(List.of(UNLINK));
     keyspace

@@ -55,7 +55,7 @@ public final class Imports {
     this.finders = finders;
     settings = new SourceSettings(server.machine(), server.config(), server.toServers());
     this.copies = copies;
-    leftovers = new Leftovers(cluster, copies, server);
+    leftovers = new Leftovers(cluster, copies, server.executor());
     copies.onForget(this::failImportOf);
   }
 
@@ -86,7 +86,7 @@ public final class Imports {
     if (current != null && last != null) {
       if (last.stage().isOver()) {
         end();
-      } else if (isReplica() && !current.hasClaimed()) {
+      } else if (!copies.isWritable() && !current.hasClaimed()) {
         cancel(last, "this node has become a replica");
       }
     }
@@ -107,11 +107,6 @@ public final class Imports {
     end();
   }
 
-  /** With voters, the server's role changes before the node's role in the cluster. */
-  private boolean isReplica() {
-    return cluster.nodes().self().isReplica() || server.role().isReplica();
-  }
-
   private boolean isBusy() {
     return current != null && !tasks.getFirst().stage().isOver();
   }
@@ -124,7 +119,7 @@ public final class Imports {
    * @param fromReplica whether to read from a replica of the source, if it has one
    */
   void begin(Call call, BitSet slots, boolean fromReplica, Supplier<String> newId) {
-    if (isReplica()) {
+    if (!copies.isWritable()) {
       throw new CommandError("ERR only a master can import slots");
     }
     if (isBusy()) {

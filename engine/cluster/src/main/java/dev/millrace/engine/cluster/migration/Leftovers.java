@@ -2,8 +2,8 @@ package dev.millrace.engine.cluster.migration;
 
 import dev.millrace.engine.cluster.state.Cluster;
 import dev.millrace.engine.cluster.state.Node;
-import dev.millrace.engine.plugin.PluginContext;
 import java.util.BitSet;
+import java.util.concurrent.Executor;
 
 /**
  * Deletes this node's leftover keys in slots that another master owns. Such keys remain after a
@@ -19,7 +19,7 @@ import java.util.BitSet;
 final class Leftovers {
   private final Cluster cluster;
   private final Copies copies;
-  private final PluginContext server;
+  private final Executor executor;
 
   /**
    * Before deleting a slot's leftover keys, this node checks that the owning shard will keep the
@@ -33,10 +33,10 @@ final class Leftovers {
   private boolean wasWritable;
   private boolean deleting;
 
-  Leftovers(Cluster cluster, Copies copies, PluginContext server) {
+  Leftovers(Cluster cluster, Copies copies, Executor executor) {
     this.cluster = cluster;
     this.copies = copies;
-    this.server = server;
+    this.executor = executor;
   }
 
   /** Sets the slots that are being imported, so that their keys are not deleted as leftovers. */
@@ -50,20 +50,16 @@ final class Leftovers {
     if (cluster.nodes().self().isMaster() && !wasWritable) {
       copies.loadMarkers();
     }
-    wasWritable = isWritable();
+    wasWritable = copies.isWritable();
     BitSet left = copies.all();
     left.andNot(moving);
     asked.and(left);
     confirmed.and(left);
-    if (isWritable() && !left.isEmpty() && !deleting) {
+    if (copies.isWritable() && !left.isEmpty() && !deleting) {
       unmarkOwnedSlots(left);
       confirmOwners(left);
       deleteSome();
     }
-  }
-
-  private boolean isWritable() {
-    return cluster.nodes().self().isMaster() && !server.role().isReplica();
   }
 
   /**
@@ -107,14 +103,14 @@ final class Leftovers {
   /** Deletes one batch, then yields to other executor work. */
   private void deleteSome() {
     deleting = false;
-    if (!isWritable()) {
+    if (!copies.isWritable()) {
       return;
     }
     confirmed.andNot(moving);
     for (int slot = confirmed.length() - 1; slot >= 0; slot = confirmed.previousSetBit(slot - 1)) {
       if (copies.has(slot) && copies.deleteSome(slot)) {
         deleting = true;
-        server.executor().execute(this::deleteSome);
+        executor.execute(this::deleteSome);
         return;
       }
       confirmed.clear(slot);

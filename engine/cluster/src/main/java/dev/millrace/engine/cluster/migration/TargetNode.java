@@ -173,7 +173,7 @@ final class TargetNode {
     if (claimed) {
       throw new CancellationException("the slots have already been imported");
     }
-    if (server.role().isReplica()) {
+    if (!copies.isWritable()) {
       complete = false;
       throw new IllegalStateException("this node has become a replica");
     }
@@ -341,7 +341,7 @@ final class TargetNode {
   @Nullable CompletableFuture<Outcome> claim(BitSet slots, Source from, long copiedOffset) {
     return ask(() -> {
       Node source = cluster.nodes().find(from.id());
-      if (source == null || !complete || !copies.areMarked(slots) || server.role().isReplica()) {
+      if (source == null || !complete || !copies.areMarked(slots) || !copies.isWritable()) {
         return null;
       }
       CompletableFuture<Outcome> decided = new CompletableFuture<>();
@@ -355,7 +355,7 @@ final class TargetNode {
                   outcome -> {
                     complete = false;
                     claimed = outcome == Outcome.OWNED;
-                    if (claimed && !server.role().isReplica()) {
+                    if (claimed && copies.isWritable()) {
                       copies.unmark(slots);
                     }
                     decided.complete(outcome);
