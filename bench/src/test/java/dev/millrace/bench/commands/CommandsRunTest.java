@@ -69,9 +69,9 @@ class CommandsRunTest {
   @Tag("long")
   void theTurnsShouldBeginAfterTheRehearsal() {
     long start = System.nanoTime();
-    assertThat(run(SHORT + "--only ^GET --millrace warm-up=yes").success()).contains("GET");
-
-    assertThat((System.nanoTime() - start) / 1e9).as("seconds; the turns need 5").isGreaterThan(60);
+    ScriptRun run = run(SHORT + "--only ^GET --millrace warm-up=yes");
+    assertThat(run.success() + run.progress()).contains("GET", "Millrace rehearses");
+    assertThat((System.nanoTime() - start) / 1e9).as("seconds, with the wait").isGreaterThan(60);
   }
 
   @Test
