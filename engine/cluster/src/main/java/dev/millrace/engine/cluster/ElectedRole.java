@@ -112,10 +112,14 @@ final class ElectedRole implements ShardRole {
   @Override
   public void invite(String follower, List<String> hosts) {
     String[] parts = follower.split(",", -1);
+    Node node = cluster.nodes().find(parts[0]);
+    if (node != null) {
+      cluster.formerLeaders().takeSlotsOf(node);
+      return;
+    }
     // Do not send MEET to a follower until this leader has joined a cluster. The reason is that
     // redis-cli --cluster create rejects a node that already knows another node.
-    boolean isInCluster = cluster.nodes().self().hasSlots() || !isAlone();
-    if (!isInCluster || cluster.nodes().find(parts[0]) != null) {
+    if (isAlone() && !cluster.nodes().self().hasSlots()) {
       return;
     }
     if (ID_WITH_ADDRESS.matcher(follower).matches()) {

@@ -93,11 +93,8 @@ final class ServerHost implements Host {
     return isLedByVoters() || server().role().isReplica();
   }
 
-  /**
-   * Whether consensus voters elect the master. If so, the cluster code never changes the
-   * replication role itself.
-   */
-  private boolean isLedByVoters() {
+  @Override
+  public boolean isLedByVoters() {
     return server().config().consensus.isOn();
   }
 
@@ -167,23 +164,30 @@ final class ServerHost implements Host {
    * single slots. While this node may not write, the slots stay pending, and each tick tries again.
    */
   void markLost() {
-    if (lost.isEmpty() || !copies().isWritable()) {
-      return;
+    if (!lost.isEmpty() && copies().isWritable()) {
+      markLostOrRefuse();
     }
+  }
+
+  private void markLostOrRefuse() {
     BitSet copied = new BitSet();
     for (SlotRange range : SlotRange.of(lost)) {
       if (IntStream.rangeClosed(range.first(), range.last()).anyMatch(slot -> keys(slot) > 0)) {
         copied.set(range.first(), range.last() + 1);
       }
     }
-    lost.clear();
     if (!copied.isEmpty()) {
       copies().mark(copied);
     }
+    lost.clear();
   }
 
   @Override
   public void deleteCopies(int slot) {
+    // A later mark would also cover the keys that are about to be imported.
+    if (lost.get(slot)) {
+      markLostOrRefuse();
+    }
     copies().forget(slot);
   }
 

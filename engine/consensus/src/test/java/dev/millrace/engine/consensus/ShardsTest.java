@@ -137,9 +137,7 @@ class ShardsTest {
       startNode(nodes, voter, "shard1");
       eventually(() -> state(2), "leading");
       String target = nodes.get(2).client().text("CLUSTER", "MYID");
-      String bus =
-          nodes.get(2).client().text("CONFIG", "GET", "cluster-port").replaceAll("\\D", "");
-      first.text("CLUSTER", "MEET", "127.0.0.1", nodes.get(2).port(), bus);
+      meet(first, nodes.get(2));
       eventually(() -> first.call("CLUSTER", "SETSLOT", slot, "MIGRATING", target), "OK");
       eventually(() -> second.call("GET", "k"), "MOVED");
       first.text("CLUSTER", "SETSLOT", slot, "STABLE");
@@ -200,11 +198,7 @@ class ShardsTest {
       RespClient first = nodes.get(0).connect();
       RespClient other = nodes.get(2).connect();
       String source = other.text("CLUSTER", "MYID");
-      eventually(() -> other.call("SET", KEY_OF_LAST_SLOT, "v"), "OK");
-      // The import cannot finish while the source ignores PINGs on the bus.
-      other.text("DEBUG", "DROP-CLUSTER-PACKET-FILTER", 0);
-      first.text("CLUSTER", "MIGRATION", "IMPORT", 16383, 16383);
-      eventually(() -> first.call("CLUSTER", "MIGRATION", "STATUS", "ALL"), "taking-over");
+      copyLastSlotWithoutTakingIt(first, other);
 
       // Without the source, the successor keeps the copies. The leader forgets its successor and
       // ignores PONGs, so it cannot meet it again, and stays a master in the cluster.
@@ -227,6 +221,80 @@ class ShardsTest {
     }
   }
 
+  /** The successor was down when the leader claimed the slot, so it has the keys only as copies. */
+  @Test
+  @Tag("long")
+  void aSuccessorShouldKeepASlotThatItsLeaderHadJustImported() throws Exception {
+    int port = ServerProcess.freePort();
+    try (VoterProcess voter = new VoterProcess(port, VoterProcess.address(port))) {
+      startTwoShards(voter);
+      RespClient first = nodes.get(0).connect();
+      RespClient other = nodes.get(2).connect();
+      String importer = first.text("CLUSTER", "MYID");
+      // The leader's epoch must lie between those of the source and of the successor.
+      String epoch = first.text("CLUSTER", "BUMPEPOCH").replaceAll("\\D", "");
+      eventually(() -> nodes.get(1).connect().call("CLUSTER", "INFO"), "cluster_my_epoch:" + epoch);
+      copyLastSlotWithoutTakingIt(first, other);
+      // Without the voter nobody leads, so the claim adds no write that the successor would lack.
+      voter.kill();
+      nodes.get(0).kill();
+      eventually(
+          () -> nodes.get(1).connect().call("INFO", "replication"), "master_link_status:down");
+      nodes.get(1).kill();
+      nodes.get(0).restart();
+      nodes.get(0).connect().text("CLUSTER", "SETSLOT", 16383, "NODE", importer);
+      other.text("DEBUG", "DROP-CLUSTER-PACKET-FILTER", -1);
+      eventually(() -> other.call("CLUSTER", "NODES"), "0-16381 16383");
+      nodes.get(0).kill();
+      nodes.get(2).kill();
+
+      voter.restart();
+      nodes.get(1).restart();
+      RespClient successor = nodes.get(1).connect();
+      eventually(() -> successor.call("CLUSTER", "NODES"), "myself,master");
+      // The former leader claims the slot for a while before it can follow.
+      successor.text("CONFIG", "SET", "requirepass", "closed");
+      nodes.get(0).restart();
+      nodes.get(2).restart();
+      awaitNoKeys(nodes.get(2).connect());
+      eventually(() -> successor.call("CLUSTER", "NODES"), "connected 16383");
+      Thread.sleep(Duration.ofSeconds(1));
+      successor.text("CONFIG", "SET", "requirepass", "");
+
+      eventually(() -> successor.call("GET", KEY_OF_LAST_SLOT), "v");
+      eventually(() -> nodes.get(0).connect().call("INFO", "consensus"), "consensus_in_sync:1");
+    } finally {
+      nodes.forEach(LiveServer::close);
+    }
+  }
+
+  /** Without voters, the source would become a replica of the target. */
+  @Test
+  void aLeaderShouldNotTakeBackItsLastSlotsFromANewShard() throws Exception {
+    int port = ServerProcess.freePort();
+    try (VoterProcess voter = new VoterProcess(port, VoterProcess.address(port))) {
+      startNode(nodes, voter, "shard0");
+      startNode(nodes, voter, "shard1");
+      eventually(() -> state(0), "leading");
+      eventually(() -> state(1), "leading");
+      RespClient source = nodes.get(0).connect();
+      RespClient target = nodes.get(1).connect();
+      source.text("CLUSTER", "ADDSLOTSRANGE", 0, 16383);
+      meet(source, nodes.get(1));
+      eventually(() -> source.call("SET", "k", "v"), "OK");
+      eventually(() -> target.call("GET", "k"), "MOVED");
+
+      target.text("CLUSTER", "MIGRATION", "IMPORT", 0, 16383);
+
+      eventually(() -> target.call("SET", "k", "new"), "OK");
+      awaitNoKeys(source);
+      assertThat(source.text("CLUSTER", "NODES")).doesNotContain("slave");
+      assertThat(target.text("GET", "k")).isEqualTo("new");
+    } finally {
+      nodes.forEach(LiveServer::close);
+    }
+  }
+
   /** Node 0 leads node 1 and has the key "k". Node 2 leads a shard with the last two slots. */
   private void startTwoShards(VoterProcess voter) {
     startNode(nodes, voter, "shard0");
@@ -239,12 +307,28 @@ class ShardsTest {
     RespClient other = nodes.get(2).connect();
     first.text("CLUSTER", "ADDSLOTSRANGE", 0, 16381);
     other.text("CLUSTER", "ADDSLOTSRANGE", 16382, 16383);
-    String bus = other.text("CONFIG", "GET", "cluster-port").replaceAll("\\D", "");
-    first.text("CLUSTER", "MEET", "127.0.0.1", nodes.get(2).port(), bus);
+    meet(first, nodes.get(2));
     eventually(() -> other.call("CLUSTER", "NODES"), "slave");
     eventually(() -> follower.call("CLUSTER", "INFO"), "cluster_state:ok");
     eventually(() -> follower.call("INFO", "consensus"), "consensus_in_sync:1");
     eventually(() -> first.call("SET", "k", "v"), "OK");
+  }
+
+  private static void awaitNoKeys(RespClient node) {
+    await().atMost(Duration.ofSeconds(30)).until(() -> !node.text("INFO").contains("db0:"));
+  }
+
+  private static void meet(RespClient member, LiveServer node) {
+    String bus = node.client().text("CONFIG", "GET", "cluster-port").replaceAll("\\D", "");
+    member.text("CLUSTER", "MEET", "127.0.0.1", node.port(), bus);
+  }
+
+  /** The import cannot finish while the source ignores PINGs on the bus. */
+  private static void copyLastSlotWithoutTakingIt(RespClient target, RespClient source) {
+    eventually(() -> source.call("SET", KEY_OF_LAST_SLOT, "v"), "OK");
+    source.text("DEBUG", "DROP-CLUSTER-PACKET-FILTER", 0);
+    target.text("CLUSTER", "MIGRATION", "IMPORT", 16383, 16383);
+    eventually(() -> target.call("CLUSTER", "MIGRATION", "STATUS", "ALL"), "taking-over");
   }
 
   private static void moveEmptySlot(int slot, RespClient source, RespClient target) {

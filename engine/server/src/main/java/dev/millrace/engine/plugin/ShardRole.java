@@ -29,8 +29,8 @@ public interface ShardRole {
   String describe();
 
   /**
-   * Called on the leader to add a follower to the Redis Cluster. Does nothing if the follower
-   * already knows another cluster node.
+   * Called on the leader to add a follower to the Redis Cluster, unless it already knows another
+   * cluster node. If the follower is a former leader that still owns slots, the leader takes them.
    *
    * @param hosts the follower's host names or addresses, in order of preference
    */

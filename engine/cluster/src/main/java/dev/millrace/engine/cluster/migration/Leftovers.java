@@ -1,6 +1,7 @@
 package dev.millrace.engine.cluster.migration;
 
 import dev.millrace.engine.cluster.state.Cluster;
+import dev.millrace.engine.cluster.state.FormerLeaders;
 import dev.millrace.engine.cluster.state.Node;
 import java.util.BitSet;
 import java.util.concurrent.Executor;
@@ -29,6 +30,10 @@ final class Leftovers {
   private final BitSet asked = new BitSet();
 
   private final BitSet confirmed = new BitSet();
+
+  /** The copies that this node already had when it became the master. */
+  private BitSet inherited = new BitSet();
+
   private BitSet moving = new BitSet();
   private boolean wasWritable;
   private boolean deleting;
@@ -49,12 +54,14 @@ final class Leftovers {
     // Until this node writes the markers itself, its master's stream can change them.
     if (cluster.nodes().self().isMaster() && !wasWritable) {
       copies.loadMarkers();
+      inherited = copies.all();
     }
     wasWritable = copies.isWritable();
     BitSet left = copies.all();
     left.andNot(moving);
     asked.and(left);
     confirmed.and(left);
+    inherited.and(left);
     if (copies.isWritable() && !left.isEmpty() && !deleting) {
       unmarkOwnedSlots(left);
       confirmOwners(left);
@@ -77,9 +84,14 @@ final class Leftovers {
 
   private void confirmOwners(BitSet left) {
     left.andNot(asked);
+    FormerLeaders formerLeaders = cluster.formerLeaders();
+    if (!formerLeaders.isEmpty()) {
+      // One of them may have claimed these slots, and would then have no keys but these.
+      left.andNot(inherited);
+    }
     for (int slot = left.nextSetBit(0); slot >= 0; slot = left.nextSetBit(slot + 1)) {
       Node owner = cluster.slots().owner(slot);
-      if (owner != null && cluster.slots().isClaimed(slot)) {
+      if (owner != null && cluster.slots().isClaimed(slot) && !formerLeaders.contains(owner)) {
         BitSet all = cluster.slots().of(owner);
         all.and(left);
         all.set(slot);

@@ -91,8 +91,11 @@ final class Claims {
    * lost.
    */
   private void onSlotsTaken(Node master, BitSet claimed, BitSet taken, BitSet lost) {
+    // A leader that followed another group's master would go on to take that master's slots.
+    boolean mayFollow = !host.isLedByVoters() || master.shardId().equals(known.self().shardId());
     boolean replaced =
-        !taken.isEmpty()
+        mayFollow
+            && !taken.isEmpty()
             && !known.self().shard().hasSlots()
             && (settings.allowReplicaMigration() || taken.equals(claimed));
     if (replaced) {

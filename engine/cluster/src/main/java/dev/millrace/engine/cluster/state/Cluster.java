@@ -31,6 +31,7 @@ public final class Cluster {
   private final DeliveryReceipts echoes;
   private final EpochCollision collision;
   private final OwnerConfirmations confirmations;
+  private final FormerLeaders formerLeaders;
   private final Handoffs handoffs;
   private final Probes probes;
   private final PacketHandler packetHandler;
@@ -51,6 +52,7 @@ public final class Cluster {
     collision = new EpochCollision(world, settings, known, sender, durable);
     handoffs = new Handoffs(world, host, known, sender, durable);
     confirmations = new OwnerConfirmations(known, sender, echoes);
+    formerLeaders = new FormerLeaders(host, known, sender, durable);
     Handover handover = new Handover(world, host, sender);
     Roles roles = new Roles(host, known, sender, durable, condition, handover);
     claims = new Claims(host, settings, known, roles, sender, durable);
@@ -138,12 +140,7 @@ public final class Cluster {
     if (link.isClosed() || node == null) {
       return;
     }
-    long pingSent = node.pingSentMillis;
     sender.ping(link, node.is(NodeFlag.TO_MEET) ? PacketType.MEET : PacketType.PING);
-    if (pingSent != 0) {
-      // A reconnect must not restart the timeout of a pending PING.
-      node.pingSentMillis = pingSent;
-    }
     node.set(NodeFlag.TO_MEET, false);
     updateAndSave();
   }
@@ -298,6 +295,10 @@ public final class Cluster {
    */
   public void whenOwnershipConfirmed(Node owner, Runnable then) {
     confirmations.whenConfirmed(owner, then);
+  }
+
+  public FormerLeaders formerLeaders() {
+    return formerLeaders;
   }
 
   /** The number of failure reports about a node. */

@@ -21,6 +21,12 @@ public interface Host {
   /** Whether the server is configured to replicate from a master. */
   boolean isFollowing();
 
+  /**
+   * Whether consensus voters elect the master. If so, the cluster code never changes the
+   * replication role itself, and a shard has one dataset even while two of its nodes own slots.
+   */
+  boolean isLedByVoters();
+
   /** Starts replicating from this master. */
   void follow(Address master);
 

@@ -59,10 +59,10 @@ final class Sender {
     isPaused = value;
   }
 
-  /** Sends a PING or a MEET. */
+  /** Sends a PING or a MEET. The timeout of a pending PING keeps running. */
   void ping(Link link, PacketType type) {
     Node node = link.node();
-    if (node != null && link.direction() == Link.Direction.TO) {
+    if (node != null && link.direction() == Link.Direction.TO && node.pingSentMillis == 0) {
       node.pingSentMillis = world.now();
     }
     link.pingsSent++;
@@ -70,7 +70,7 @@ final class Sender {
   }
 
   /**
-   * Pings a node unless a PING is pending, because a second PING would restart the timeout.
+   * Pings a node unless a PING is pending.
    *
    * @return the link used, or null if no PING was sent
    */

@@ -18,6 +18,7 @@ final class FakeHost extends QuietHost {
   int reconnects;
   @Nullable String obstacle;
   boolean holdsWrites;
+  boolean hasVoters;
   boolean stuck;
   boolean linkUp = true;
   final BitSet left = new BitSet();
@@ -49,6 +50,11 @@ final class FakeHost extends QuietHost {
   @Override
   public boolean isLinkUp() {
     return linkUp;
+  }
+
+  @Override
+  public boolean isLedByVoters() {
+    return hasVoters;
   }
 
   @Override

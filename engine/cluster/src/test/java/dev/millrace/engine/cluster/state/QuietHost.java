@@ -32,6 +32,11 @@ class QuietHost implements Host {
   }
 
   @Override
+  public boolean isLedByVoters() {
+    return false;
+  }
+
+  @Override
   public boolean isFollowing() {
     return following;
   }

@@ -1,0 +1,79 @@
+package dev.millrace.engine.cluster.state;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The other nodes of this node's consensus group that the cluster still lists as masters. Such a
+ * node may own slots of which its successor had not heard. It returns as a follower, so the keys of
+ * those slots survive only if the leader keeps them and takes the slots.
+ *
+ * <p>Owned by: executor thread.
+ */
+public final class FormerLeaders {
+  private static final Logger LOG = LoggerFactory.getLogger(FormerLeaders.class);
+
+  /** Asks the other masters whether one of them has overruled a former leader's claim. */
+  private record Inquiry(Node former, long configEpoch, RollCall masters) {}
+
+  private final Host host;
+  private final ClusterView known;
+  private final Sender sender;
+  private final DurableState durable;
+  private @Nullable Inquiry inquiry;
+
+  FormerLeaders(Host host, ClusterView known, Sender sender, DurableState durable) {
+    this.host = host;
+    this.known = known;
+    this.sender = sender;
+    this.durable = durable;
+  }
+
+  /** Whether a node is a former leader, judging by its shard ID. */
+  public boolean contains(Node node) {
+    return host.isLedByVoters()
+        && node != known.self()
+        && node.isMaster()
+        && node.shardId().equals(known.self().shardId());
+  }
+
+  public boolean isEmpty() {
+    return known.nodes.all().stream().noneMatch(this::contains);
+  }
+
+  /**
+   * Takes the slots of a follower, if it is a former leader. Called periodically on the leader.
+   *
+   * <p>All other masters must answer first. The source of an import may have kept the slots with a
+   * greater epoch, and be the only node that knows it (see {@link Handoffs}).
+   */
+  public void takeSlotsOf(Node follower) {
+    if (!follower.hasSlots() || !contains(follower) || !known.self().isMaster()) {
+      return;
+    }
+    if (inquiry == null
+        || inquiry.former != follower
+        || inquiry.configEpoch != follower.configEpoch) {
+      inquiry = new Inquiry(follower, follower.configEpoch, new RollCall(sender));
+    }
+    List<Node> rivals = known.nodes.all().stream().filter(this::mayOwnSlots).toList();
+    rivals.forEach(inquiry.masters::ping);
+    if (rivals.stream().allMatch(inquiry.masters::hasAnswered) && !known.hasReservedEpoch) {
+      LOG.info("Taking over the slots that the former leader {} still owns", follower);
+      known.takeNextEpoch();
+      known.slots.claimedBy(follower).stream()
+          .forEach(slot -> known.slots.assign(slot, known.self()));
+      durable.saveBeforeSending();
+      sender.broadcastPong();
+    }
+  }
+
+  private boolean mayOwnSlots(Node node) {
+    return node != known.self()
+        && node.isKnown()
+        && node.isMaster()
+        && (node.hasSlots() || !node.hasFailed());
+  }
+}
