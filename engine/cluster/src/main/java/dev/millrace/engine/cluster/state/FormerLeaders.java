@@ -1,5 +1,6 @@
 package dev.millrace.engine.cluster.state;
 
+import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,7 +51,11 @@ public final class FormerLeaders {
    * greater epoch, and be the only node that knows it (see {@link Handoffs}).
    */
   public void takeSlotsOf(Node follower) {
-    if (!follower.hasSlots() || !contains(follower) || !known.self().isMaster()) {
+    if (!contains(follower) || !known.self().isMaster()) {
+      return;
+    }
+    BitSet claimed = known.slots.claimedBy(follower);
+    if (claimed.isEmpty()) {
       return;
     }
     if (inquiry == null
@@ -63,8 +68,7 @@ public final class FormerLeaders {
     if (rivals.stream().allMatch(inquiry.masters::hasAnswered) && !known.hasReservedEpoch) {
       LOG.info("Taking over the slots that the former leader {} still owns", follower);
       known.takeNextEpoch();
-      known.slots.claimedBy(follower).stream()
-          .forEach(slot -> known.slots.assign(slot, known.self()));
+      claimed.stream().forEach(slot -> known.slots.assign(slot, known.self()));
       durable.saveBeforeSending();
       sender.broadcastPong();
     }

@@ -53,6 +53,16 @@ class FormerLeadersTest {
   }
 
   @Test
+  void aWithdrawnClaimShouldNotRaiseTheEpoch() {
+    answer(former, source);
+    member.claims.onClaim(former, 5, Member.slots());
+
+    leaders.takeSlotsOf(former);
+
+    assertThat(member.self.configEpoch).isEqualTo(8);
+  }
+
+  @Test
   void onlyAMasterOfTheSameGroupShouldCount() {
     assertThat(leaders.contains(source)).isFalse();
     assertThat(leaders.isEmpty()).isFalse();
