@@ -193,7 +193,8 @@ final class ConsensusNode
     long _ = server.replication().commit().refresh();
     Group group = current.group();
     forgetRemovedNodes(group);
-    if (group != null && current.state() == Member.State.LEADING) {
+    // Without a lease, this node may have been replaced, and must not take the shard's slots back.
+    if (group != null && current.committed() != CommitOffset.NOTHING) {
       host.leadShard(group);
     } else if (current.state() == Member.State.FOLLOWING) {
       host.followInShard();
