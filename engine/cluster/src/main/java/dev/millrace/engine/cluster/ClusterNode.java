@@ -94,6 +94,7 @@ final class ClusterNode implements Membership, AutoCloseable {
       throw new IOException(path + " cannot be used: " + corrupt.getMessage(), corrupt);
     }
     Endpoints endpoints = new Endpoints(config);
+    CommittedReplies committed = new CommittedReplies(() -> server().replication().commit());
     redirects =
         new Redirects(
             cluster,
@@ -101,9 +102,11 @@ final class ClusterNode implements Membership, AutoCloseable {
             config.server.redisVersion.value(),
             endpoints,
             () -> config.consensus.isOn() && config.consensus.followerReads.value(),
-            () -> server().replication().consensus().servesReads());
+            () -> server().replication().consensus().servesReads(),
+            committed);
     queries =
-        new ClusterQueries(config, cluster, endpoints, () -> server().keyspace().slots(), host);
+        new ClusterQueries(
+            config, cluster, endpoints, () -> server().keyspace().slots(), host, committed);
     adminCommands = new ClusterAdminCommands(cluster, () -> server().clients());
     Node master = cluster.nodes().self().master();
     if (master != null && master.address().port() != 0 && !config.consensus.isOn()) {

@@ -37,6 +37,7 @@ final class ClusterQueries {
   private final Endpoints endpoints;
   private final Supplier<Slots> keys;
   private final Host host;
+  private final CommittedReplies committed;
 
   /**
    * Creates the handlers.
@@ -45,7 +46,13 @@ final class ClusterQueries {
    * @param host the server that runs this node
    */
   ClusterQueries(
-      Config config, Cluster cluster, Endpoints endpoints, Supplier<Slots> keys, Host host) {
+      Config config,
+      Cluster cluster,
+      Endpoints endpoints,
+      Supplier<Slots> keys,
+      Host host,
+      CommittedReplies committed) {
+    this.committed = committed;
     this.config = config;
     this.cluster = cluster;
     this.endpoints = endpoints;
@@ -297,7 +304,15 @@ final class ClusterQueries {
     if (slot < 0 || slot >= SlotTable.SLOTS) {
       throw new CommandError("ERR Invalid slot");
     }
-    call.reply().integer(host.keys((int) slot));
+    call.reply().integer(keysIn((int) slot, call));
+  }
+
+  /** A resharding tool closes a slot that has no keys left, so their removal must be committed. */
+  private long keysIn(int slot, Call call) {
+    if (cluster.slots().isOpen(slot)) {
+      committed.hold(call.client());
+    }
+    return host.keys(slot);
   }
 
   private void keysInSlot(Call call) {
@@ -306,7 +321,7 @@ final class ClusterQueries {
     if (slot < 0 || slot >= SlotTable.SLOTS || wanted < 0) {
       throw new CommandError("ERR Invalid slot or number of keys");
     }
-    long shown = Math.min(wanted, host.keys((int) slot));
+    long shown = Math.min(wanted, keysIn((int) slot, call));
     call.reply().array(shown);
     keys.get()
         .forEachUpTo(

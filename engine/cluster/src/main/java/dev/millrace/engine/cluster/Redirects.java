@@ -46,6 +46,8 @@ final class Redirects implements SlotCheck {
   private static final String TRYAGAIN = "TRYAGAIN Multiple keys request during rehashing of slot";
   private static final String NOT_SYNCED =
       "TRYAGAIN This replica has not synced with its master yet";
+  private static final String NOT_LEADER =
+      "TRYAGAIN The slot is being migrated, and this node is not the leader of its shard";
   private static final String NOT_LOCAL =
       "ERR Script attempted to access a non local key in a cluster node";
 
@@ -59,6 +61,7 @@ final class Redirects implements SlotCheck {
   private final SlotTable slots;
   private final BooleanSupplier readsAreLinearizable;
   private final BooleanSupplier servesReads;
+  private final CommittedReplies committed;
   private final BitSet readAsReplica = new BitSet();
 
   /**
@@ -75,7 +78,9 @@ final class Redirects implements SlotCheck {
       RedisVersion version,
       Endpoints endpoints,
       BooleanSupplier readsAreLinearizable,
-      BooleanSupplier servesReads) {
+      BooleanSupplier servesReads,
+      CommittedReplies committed) {
+    this.committed = committed;
     this.servesReads = servesReads;
     this.readsAreLinearizable = readsAreLinearizable;
     this.cluster = cluster;
@@ -188,6 +193,12 @@ final class Redirects implements SlotCheck {
       if (command.name().equals("migrate")) {
         return null;
       }
+      if (!isPubSub && (target != null || asking)) {
+        if (committed.areImpossible()) {
+          return NOT_LEADER;
+        }
+        committed.hold(client);
+      }
       if (!isPubSub) {
         keys.findSlot(client, request, command, Objects.requireNonNull(database));
       }
@@ -277,7 +288,7 @@ final class Redirects implements SlotCheck {
 
   @Override
   public boolean isMigrating(int slot) {
-    return slots.migratingTo(slot) != null || slots.importingFrom(slot) != null;
+    return slots.isOpen(slot);
   }
 
   @Override

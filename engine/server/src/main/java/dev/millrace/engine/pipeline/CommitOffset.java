@@ -1,5 +1,8 @@
 package dev.millrace.engine.pipeline;
 
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,6 +74,9 @@ public final class CommitOffset {
     }
   }
 
+  private record Waiter(long offset, Consumer<Boolean> then) {}
+
+  private final Queue<Waiter> waiters = new ArrayDeque<>();
   private volatile @Nullable Source source;
   // While this node is the leader, this is its last known commit offset. Otherwise it is 0.
   private long confirmed;
@@ -108,6 +114,22 @@ public final class CommitOffset {
       publish();
     }
     return committed;
+  }
+
+  /**
+   * Calls {@code then} between two commands: with true once this node has committed {@code offset}
+   * under a valid lease, or with false if it stops leading before that. Offsets must not decrease
+   * within one leadership. Each caller bounds the number of its own waits (law L7).
+   */
+  public void whenCommitted(long offset, Consumer<Boolean> then) {
+    waiters.add(new Waiter(offset, then));
+  }
+
+  /** Runs the callbacks of {@link #whenCommitted} that are due. */
+  public void endOfRound() {
+    while (!waiters.isEmpty() && allowsReply(waiters.element().offset())) {
+      waiters.remove().then().accept(isLeader());
+    }
   }
 
   /** Sets the commit offset that applies while this node does not lead. */

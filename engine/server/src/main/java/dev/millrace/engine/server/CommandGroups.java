@@ -37,6 +37,7 @@ import dev.millrace.engine.tracking.TrackingCommands;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Creates the handlers of all commands, and gives each the subsystems that it needs. */
@@ -162,7 +163,16 @@ final class CommandGroups {
             server.listeners().tls().layer(config.tls.cluster),
             core.statistics().migrateSockets()),
         new OwnClient(core.dataset(), core.commands()),
+        this::awaitCommit,
         config.cluster.enabled.value());
+  }
+
+  private void awaitCommit(Consumer<Boolean> then) {
+    if (core.commit().isSynchronous()) {
+      core.commit().whenCommitted(server.master().replication().offset(), then);
+    } else {
+      then.accept(true);
+    }
   }
 
   private CommandGroup monitoring() {

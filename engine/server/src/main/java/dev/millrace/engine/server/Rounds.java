@@ -147,6 +147,7 @@ final class Rounds {
   private void roundEnded() {
     tracking.roundEnded();
     digests.startIfDue();
+    replication.commit().endOfRound();
     replication.endOfRound();
     following.endOfRound();
     writeTimes.observe();

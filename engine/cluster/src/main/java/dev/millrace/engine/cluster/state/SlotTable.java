@@ -21,6 +21,7 @@ public final class SlotTable {
   private final @Nullable Node[] owners = new @Nullable Node[SLOTS];
   private final @Nullable Node[] migratingTo = new @Nullable Node[SLOTS];
   private final @Nullable Node[] importingFrom = new @Nullable Node[SLOTS];
+  private final BitSet open = new BitSet();
 
   // Slots that their owner no longer claims. They stay assigned until another master claims them.
   private final BitSet unclaimed = new BitSet();
@@ -79,19 +80,32 @@ public final class SlotTable {
     return importingFrom[slot];
   }
 
+  /** Whether a slot is MIGRATING or IMPORTING. */
+  public boolean isOpen(int slot) {
+    return open.get(slot);
+  }
+
+  /** The slots that are MIGRATING or IMPORTING, in ascending order. */
+  int[] open() {
+    return open.stream().toArray();
+  }
+
   void setMigrating(int slot, @Nullable Node to) {
     migratingTo[slot] = to;
+    open.set(slot, to != null || importingFrom[slot] != null);
     updateServed(slot);
   }
 
   void setImporting(int slot, @Nullable Node from) {
     importingFrom[slot] = from;
+    open.set(slot, from != null || migratingTo[slot] != null);
   }
 
   /** Clears all MIGRATING and IMPORTING states. */
   void clearMigrations() {
     Arrays.fill(migratingTo, null);
     Arrays.fill(importingFrom, null);
+    open.clear();
     updateAllServed();
   }
 

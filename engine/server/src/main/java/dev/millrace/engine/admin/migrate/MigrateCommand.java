@@ -24,8 +24,10 @@ import dev.millrace.engine.snapshot.DumpPayload;
 import dev.millrace.engine.snapshot.StoredTypes;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +43,13 @@ public final class MigrateCommand implements CommandGroup {
   @FunctionalInterface
   public interface Deletion {
     void delete(int database, List<byte[]> keys);
+  }
+
+  /** Lets only committed values leave this server, and only while it is the leader. */
+  @FunctionalInterface
+  public interface Commit {
+    /** Calls {@code then} with whether all writes so far have been committed by this server. */
+    void await(Consumer<Boolean> then);
   }
 
   /**
@@ -70,7 +79,11 @@ public final class MigrateCommand implements CommandGroup {
       "ERR this server became a replica during MIGRATE, so the keys were copied but not deleted;"
           + " repeat MIGRATE with REPLACE on the new master";
 
+  private static final String DEPOSED =
+      "ERR this server stopped leading before MIGRATE sent a key; repeat it on the new leader";
+
   private final Clients clients;
+  private final Commit commit;
   private final DumpPayload payload;
   private final BooleanSupplier compresses;
   private final OffExecutor network;
@@ -99,7 +112,9 @@ public final class MigrateCommand implements CommandGroup {
       OffExecutor network,
       MigrateConnections connections,
       Deletion deletion,
+      Commit commit,
       boolean clusterMode) {
+    this.commit = commit;
     this.clients = clients;
     this.payload = payload;
     this.compresses = compresses;
@@ -195,6 +210,17 @@ public final class MigrateCommand implements CommandGroup {
             clients.demotions());
     long[] hashes = IntStream.rangeClosed(firstKey, lastKey).mapToLong(call::keyHash).toArray();
     clients.pauses().migratingKeys().lock(call.keyspace(), hashes);
+    commit.await(isCommitted -> {
+      if (isCommitted && clients.demotions() == running.demotions()) {
+        send(running, exchange);
+      } else {
+        exchange.close();
+        finish(running, new Outcome(DEPOSED, new BitSet()));
+      }
+    });
+  }
+
+  private void send(Running running, MigrateExchange exchange) {
     // finish() deletes the migrated keys. If the server is paused, it must wait until the pause
     // ends, because failover relies on a paused dataset not changing.
     network.<Outcome>run(
