@@ -15,8 +15,10 @@ import dev.millrace.engine.simulation.machine.World;
 import dev.millrace.engine.simulation.scenario.Draw;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -24,28 +26,29 @@ import org.jspecify.annotations.Nullable;
  * Stands in for a quorum of voters: the real {@link Register} without Raft. As with a lagging
  * voter, a query may return the state before the last proposal.
  */
-final class ModelVoter implements Plugin {
+public final class ModelVoter implements Plugin {
   private static final String UNKNOWN = "ERR the outcome is unknown";
 
   private final Register register = new Register();
   private final World world;
-  private final Promises promises;
+  private final Consumer<Group> onChange;
   private final Draw draw;
   private final String address;
-  private @Nullable Group earlier;
+  private Map<String, Group> earlier = Map.of();
   private boolean isReliable = true;
   private final List<Proposal> held = new ArrayList<>();
   private @Nullable Class<? extends Proposal> heldKind;
 
-  ModelVoter(World world, Promises promises, String address) {
+  /** {@code onChange} is called with a group whose leader or members have changed. */
+  public ModelVoter(World world, Consumer<Group> onChange, String address) {
     this.world = world;
-    this.promises = promises;
+    this.onChange = onChange;
     draw = new Draw(world.random().split());
     this.address = address;
   }
 
   /** Unreliable voters lag further, lose replies, and commit some proposals after later ones. */
-  void beReliable(boolean value) {
+  public void beReliable(boolean value) {
     isReliable = value;
   }
 
@@ -66,7 +69,11 @@ final class ModelVoter implements Plugin {
   }
 
   @Nullable Group group() {
-    return register.find("main");
+    return group("main");
+  }
+
+  public @Nullable Group group(String name) {
+    return register.find(name);
   }
 
   @Override
@@ -89,7 +96,8 @@ final class ModelVoter implements Plugin {
   }
 
   private void run(Call call) {
-    Group current = group();
+    String name = call.argc() > 2 ? call.text(2) : "";
+    Group current = group(name);
     switch (call.text(1)) {
       case "IDENTITY" ->
           call.reply()
@@ -98,7 +106,7 @@ final class ModelVoter implements Plugin {
                       .line());
       case "STATUS" -> reply(call, List.of(address + " state=leader lag=0"));
       case "ASK" -> {
-        reply(call, new Answer(true, draw.oneIn(4) ? earlier : current).tokens());
+        reply(call, new Answer(true, draw.oneIn(4) ? earlier.get(name) : current).tokens());
         catchUp();
       }
       default -> {
@@ -112,7 +120,7 @@ final class ModelVoter implements Plugin {
 
   private void catchUp() {
     if (isReliable || draw.oneIn(4)) {
-      earlier = group();
+      earlier = register.all();
     }
   }
 
@@ -139,12 +147,12 @@ final class ModelVoter implements Plugin {
   }
 
   private Answer decide(Proposal proposal) {
-    Group before = group();
+    Group before = group(proposal.group());
     Answer answer = register.decide(proposal);
-    Group after = group();
+    Group after = group(proposal.group());
     try {
       if (after != null && (before == null || before.version() != after.version())) {
-        promises.decided(after);
+        onChange.accept(after);
       }
     } catch (AssertionError broken) {
       // The voter's executor would catch it.

@@ -26,7 +26,7 @@ final class SimulatedVoters implements Deployment {
   SimulatedVoters(World world) {
     operator = new Operator(world);
     voter = new Service(world, "voter", Mode.VOTER, List.of());
-    register = new ModelVoter(world, promises, Sites.addressOf(voter));
+    register = new ModelVoter(world, promises::decided, Sites.addressOf(voter));
     voter.host.plugins(plugin -> plugin instanceof VoterPlugin ? register : plugin);
   }
 

@@ -48,7 +48,7 @@ final class Sites {
     world.trace(layout.toString());
     voter = new Service(world, "voter", Mode.VOTER, List.of());
     promises = new Promises(layout);
-    register = new ModelVoter(world, promises, addressOf(voter));
+    register = new ModelVoter(world, promises::decided, addressOf(voter));
     voter.host.plugins(plugin -> plugin instanceof VoterPlugin ? register : plugin);
     voter.start();
     add(false);
