@@ -4,6 +4,7 @@ import dev.millrace.engine.admin.clients.Waiting;
 import dev.millrace.engine.cluster.state.Changes;
 import dev.millrace.engine.cluster.state.Changes.Failover;
 import dev.millrace.engine.cluster.state.Cluster;
+import dev.millrace.engine.cluster.state.Settings;
 import dev.millrace.engine.cluster.state.SlotArguments;
 import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.command.Call;
@@ -13,6 +14,8 @@ import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.protocol.ReplyWriter;
 import io.netty.util.NetUtil;
 import java.util.Locale;
+import java.util.OptionalInt;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -24,11 +27,20 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 final class ClusterAdminCommands {
+  private static final long PATIENCE_MILLIS_MIN = 10_000;
+  private static final String DEPOSED =
+      "UNCOMMITTED Leadership lost; the change may or may not have been committed.";
+  private static final String TIMED_OUT =
+      "TRYAGAIN The change has not been committed in time, but may still happen. It needs this"
+          + " shard's in-sync replicas and, to assign an imported slot, the source's leader";
+
   private final Cluster cluster;
+  private final Settings settings;
   private final Changes changes;
   private final Supplier<Clients> clients;
 
-  ClusterAdminCommands(Cluster cluster, Supplier<Clients> clients) {
+  ClusterAdminCommands(Cluster cluster, Supplier<Clients> clients, Settings settings) {
+    this.settings = settings;
     this.cluster = cluster;
     this.changes = cluster.changes();
     this.clients = clients;
@@ -60,7 +72,7 @@ final class ClusterAdminCommands {
    * Wraps a handler that changes the cluster configuration. The wrapper replies OK once the change
    * is on disk.
    */
-  CommandHandler saveThenOk(CommandHandler change) {
+  private CommandHandler saveThenOk(CommandHandler change) {
     return call -> {
       change.run(call);
       replyWhenSaved(call, ReplyWriter::ok);
@@ -78,16 +90,71 @@ final class ClusterAdminCommands {
       done.accept(call.reply());
     } else {
       Waiting waiting = Waiting.begin(clients.get(), call);
-      changes.save(failure ->
-          waiting.end(client -> {
-            if (failure == null) {
-              done.accept(client.reply());
-            } else {
-              client.reply().error("ERR error saving the cluster node config: " + failure);
-            }
-          }));
+      if (cluster.recordKeeper().isCommitted()) {
+        save(waiting, done);
+      } else {
+        whenCommitted(waiting, () -> true, () -> save(waiting, done));
+      }
     }
     cluster.updateAndSave();
+  }
+
+  private void save(Waiting waiting, Consumer<ReplyWriter> done) {
+    changes.save(failure ->
+        waiting.end(client -> {
+          if (failure == null) {
+            done.accept(client.reply());
+          } else {
+            client.reply().error("ERR error saving the cluster node config: " + failure);
+          }
+        }));
+  }
+
+  /**
+   * Replies to SETSLOT. With voters, the commit makes a change of the shard's own slots durable, so
+   * the reply does not wait for nodes.conf as well.
+   *
+   * @param requested the slot for which the command has asked the source, if any
+   */
+  void replyToSetSlot(Call call, OptionalInt requested) {
+    if (call.client().connection() == null
+        || (requested.isEmpty() && cluster.recordKeeper().isCommitted())) {
+      replyWhenSaved(call, ReplyWriter::ok);
+      return;
+    }
+    Waiting waiting = Waiting.begin(clients.get(), call);
+    whenCommitted(
+        waiting,
+        () -> requested.stream().noneMatch(cluster.requests().requested()::get),
+        () -> waiting.end(client -> replyToRequest(client.reply(), requested)));
+    cluster.updateAndSave();
+  }
+
+  private void replyToRequest(ReplyWriter reply, OptionalInt requested) {
+    if (requested.stream()
+        .allMatch(slot -> cluster.slots().owner(slot) == cluster.nodes().self())) {
+      reply.ok();
+    } else {
+      reply.error(
+          "ERR The source has not released hash slot "
+              + requested.getAsInt()
+              + ": it still holds keys of it, or is not migrating it to this node");
+    }
+  }
+
+  private void whenCommitted(Waiting waiting, BooleanSupplier isDecided, Runnable then) {
+    cluster
+        .recordKeeper()
+        .await(
+            isDecided,
+            Math.max(PATIENCE_MILLIS_MIN, settings.nodeTimeout()),
+            result -> {
+              switch (result) {
+                case COMMITTED -> then.run();
+                case DEPOSED -> waiting.end(client -> client.reply().error(DEPOSED));
+                case TIMED_OUT -> waiting.end(client -> client.reply().error(TIMED_OUT));
+              }
+            });
   }
 
   private static String lowerCaseArgument(Call call, int argument) {

@@ -107,7 +107,7 @@ final class ClusterNode implements Membership, AutoCloseable {
     queries =
         new ClusterQueries(
             config, cluster, endpoints, () -> server().keyspace().slots(), host, committed);
-    adminCommands = new ClusterAdminCommands(cluster, () -> server().clients());
+    adminCommands = new ClusterAdminCommands(cluster, () -> server().clients(), settings);
     Node master = cluster.nodes().self().master();
     if (master != null && master.address().port() != 0 && !config.consensus.isOn()) {
       config.replication.replicaof.value(settings.replicationAddress(master.address()));
@@ -139,7 +139,11 @@ final class ClusterNode implements Membership, AutoCloseable {
         new BackgroundThread(server.machine().environment(), server.executor());
     components = new Components(server, copies, imports, migration, openSlots, bus, writer);
     host.attach(server, copies, _ -> onSlotsLost());
-    server.clients().pauses().handoffs(new HeldSlots(redirects, cluster.handoffs()));
+    if (config.consensus.isOn()) {
+      cluster.storedRecord().attach(new StreamRecords(server, copies));
+    }
+    server.clients().pauses().handoffs(new HeldSlots(redirects, cluster));
+    cluster.requests().onResume(server.clients().pauses()::retryWaiting);
     cluster.handoffs().onResume(server.clients().pauses()::retryWaiting);
     redirects.attach(server.keyspace().database(0));
     world.attach(bus, writer);
@@ -166,6 +170,15 @@ final class ClusterNode implements Membership, AutoCloseable {
     components().openSlots.tick();
     if (ticks % TICKS_PER_REDIRECT_CHECK == 0 && server().clients().blockedCount() > 0) {
       redirectWaiting();
+    }
+  }
+
+  /** Commits what this round has changed in the shard's slots, if this node has voters. */
+  void endOfRound() {
+    if (config.consensus.isOn()) {
+      // The marks come first, so that no node has the record without them.
+      host.markLost();
+      cluster.recordKeeper().endOfRound();
     }
   }
 
@@ -263,8 +276,7 @@ final class ClusterNode implements Membership, AutoCloseable {
             call.reply().ok();
           };
       case "cluster|setslot" ->
-          new SetSlotCommand(
-              cluster.changes().slots(), adminCommands::saveThenOk, () -> components().openSlots);
+          new SetSlotCommand(cluster, adminCommands::replyToSetSlot, () -> components().openSlots);
       case "cluster|syncslots" -> call -> components().openSlots.syncSlots(call);
       case "cluster|migration" -> call -> components().migration.run(call);
       default -> subcommand(command.substring(command.indexOf('|') + 1));
@@ -294,10 +306,11 @@ final class ClusterNode implements Membership, AutoCloseable {
     return components == null ? 0 : components.bus.unsentBytes();
   }
 
-  /** Closes the cluster bus, so that other nodes can no longer change this node's role or slots. */
+  /** Closes the cluster bus and ends imports, so that nothing changes this node's keys or slots. */
   void stop() {
     if (components != null) {
       components.bus.close();
+      components.imports.stop();
     }
   }
 

@@ -62,6 +62,13 @@ public final class ClusterPlugin implements Plugin {
   }
 
   @Override
+  public void endOfRound() {
+    if (node != null) {
+      node.endOfRound();
+    }
+  }
+
+  @Override
   public void stop() {
     if (node != null) {
       node.stop();

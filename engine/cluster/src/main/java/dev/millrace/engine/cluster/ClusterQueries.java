@@ -309,7 +309,7 @@ final class ClusterQueries {
 
   /** A resharding tool closes a slot that has no keys left, so their removal must be committed. */
   private long keysIn(int slot, Call call) {
-    if (cluster.slots().isOpen(slot)) {
+    if (cluster.slots().isOpen(slot) || cluster.releases().isUnclaimed(slot)) {
       committed.hold(call.client());
     }
     return host.keys(slot);

@@ -51,11 +51,23 @@ final class ElectedRole implements ShardRole {
   }
 
   @Override
+  public void elected(String group, long epoch, long forcedEpoch) {
+    cluster.adoption().elected(group, epoch, forcedEpoch);
+    cluster.updateAndSave();
+  }
+
+  @Override
+  public void deposed() {
+    cluster.adoption().deposed();
+  }
+
+  @Override
   public void lead(Collection<String> members) {
     Node self = cluster.nodes().self();
     if (self.isReplica()) {
+      cluster.recordKeeper().holdAnnouncement();
       change(() -> cluster.changes().failover(Failover.TAKEN));
-    } else if (!self.hasSlots()) {
+    } else if (!self.hasSlots() && !cluster.adoption().isComplete()) {
       // This node is the consensus leader but owns no slots. It may have been elected before it
       // knew the former leader as a cluster node. Look for the former leader now, and take over its
       // slots.
@@ -75,6 +87,7 @@ final class ElectedRole implements ShardRole {
       if (!node.equals(self) && addressesOf(node).anyMatch(leader::equals)) {
         callsWithoutLeader = 0;
         if (!node.equals(self.master())) {
+          cluster.adoption().yieldTo(node);
           change(() -> cluster.changes().replicate(node.id()));
         }
         return;

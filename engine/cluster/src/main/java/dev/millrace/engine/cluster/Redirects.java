@@ -218,7 +218,7 @@ final class Redirects implements SlotCheck {
     if (isPubSub || !readsAreLinearizable.getAsBoolean()) {
       return null;
     }
-    if (cluster.openSlots().isMigratedByMaster(slot)) {
+    if (cluster.openSlots().isMigratedByMaster(slot) || cluster.storedRecord().isMigrating(slot)) {
       // Redirect to the master while it migrates this slot. Only the master can tell whether a
       // missing key has moved or does not exist.
       return moved(slot, owner, client);
@@ -244,6 +244,9 @@ final class Redirects implements SlotCheck {
   }
 
   private String moved(int slot, Node owner, Client client) {
+    if (cluster.releases().isUnclaimed(slot)) {
+      committed.hold(client);
+    }
     return cluster.isAvailable(slot, owner)
         ? "MOVED " + slot + " " + endpoints.of(owner, client)
         : UNSERVED;

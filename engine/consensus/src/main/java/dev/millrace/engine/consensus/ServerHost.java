@@ -376,7 +376,17 @@ final class ServerHost implements Host {
   }
 
   @Override
+  public void elected(Group group) {
+    if (shard != null) {
+      shard.elected(group.id(), group.epoch(), group.forcedEpoch());
+    }
+  }
+
+  @Override
   public void awaitLeader() {
+    if (shard != null) {
+      shard.deposed();
+    }
     hello = null;
     closeReadLine();
     follow(ReplicaOf.PENDING_ELECTION);

@@ -39,6 +39,7 @@ public final class Keyspace implements AutoCloseable {
   private final ActiveDefrag defrag;
   private boolean hasLocalWrites;
   private volatile SourceFacts sourceFacts = SourceFacts.NONE;
+  private String slotRecord = "";
   private final Database[] databases;
   private final Database scratchDatabase;
   private final @Nullable Slots slots;
@@ -344,6 +345,18 @@ public final class Keyspace implements AutoCloseable {
     sourceFacts = facts;
   }
 
+  /**
+   * What a cluster shard with voters has last written about its slots, up to this dataset's offset;
+   * empty if nothing. Only the cluster plugin interprets the text.
+   */
+  public String slotRecord() {
+    return slotRecord;
+  }
+
+  public void slotRecord(String text) {
+    slotRecord = text;
+  }
+
   /** Per-key introspection, as for OBJECT and MEMORY USAGE. */
   public Inspection inspection() {
     return inspection;
@@ -513,6 +526,7 @@ public final class Keyspace implements AutoCloseable {
     hasLocalWrites = other.hasLocalWrites;
     other.hasLocalWrites = had;
     sourceFacts = other.sourceFacts;
+    slotRecord = other.slotRecord;
   }
 
   /** Frees everything; the keyspace is not to be used afterwards. */

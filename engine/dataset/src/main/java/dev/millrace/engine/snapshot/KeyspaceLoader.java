@@ -158,6 +158,8 @@ public final class KeyspaceLoader implements RdbVisitor {
     }
     if (name.equals(RdbHeader.ReplicationPoint.LOCAL_WRITES)) {
       keyspace.localWrites(true);
+    } else if (name.equals(RdbHeader.SLOT_RECORD)) {
+      keyspace.slotRecord(value);
     } else if (ModuleTypes.SOURCE_FACTS.stream().anyMatch(fact -> fact.auxField().equals(name))) {
       keyspace.sourceFacts(keyspace.sourceFacts().with(name, value));
     } else {

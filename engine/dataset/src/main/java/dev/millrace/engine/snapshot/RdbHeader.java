@@ -21,6 +21,8 @@ public record RdbHeader(
     @Nullable ReplicationPoint replication,
     boolean aofBase,
     Map<String, String> extraFields) {
+  /** The name of the aux field that stores {@code Keyspace.slotRecord}. */
+  public static final String SLOT_RECORD = "millrace-slots";
 
   /** Creates a header with only the standard Redis fields. */
   public RdbHeader(

@@ -28,4 +28,12 @@ public interface HeldWrites {
 
   /** Whether this request must be delayed. Called only for commands that may write. */
   boolean mustWait(Client client, Request request, Command command);
+
+  /**
+   * Whether this request, which may be a read, must be delayed instead of redirected, because its
+   * slot is about to arrive.
+   */
+  default boolean awaitsSlot(Client client, Request request, Command command) {
+    return false;
+  }
 }

@@ -29,6 +29,7 @@ public final class Pauses {
     CLIENT_PAUSE,
     DISK,
     SLOT_HANDOFF,
+    SLOT_ARRIVAL,
     MIGRATE
   }
 
@@ -129,6 +130,9 @@ public final class Pauses {
       return Reason.CLIENT_PAUSE;
     }
     Command called = command.resolveSubcommand(request);
+    if (handoffs.any() && handoffs.awaitsSlot(client, request, called)) {
+      return Reason.SLOT_ARRIVAL;
+    }
     Command effective = called.resolveFlags(request);
     boolean mayWrite =
         effective.isWrite()

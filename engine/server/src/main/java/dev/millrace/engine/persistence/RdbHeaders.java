@@ -53,6 +53,9 @@ final class RdbHeaders {
     Map<String, String> auxFields = keyspace.skipped().auxFields();
     auxFields.putAll(keyspace.sourceFacts().auxFields());
     auxFields.putAll(dumps.auxFields());
+    if (!keyspace.slotRecord().isEmpty()) {
+      auxFields.put(RdbHeader.SLOT_RECORD, keyspace.slotRecord());
+    }
     if (point != null) {
       auxFields.putAll(RdbHistory.auxFields(position.history()));
     }

@@ -215,9 +215,11 @@ final class BatchRunner {
    */
   private boolean refuses(Reason wait, Client client, Request request, long nowMillis) {
     // Do not validate a command while MIGRATE is moving its key. If the key has expired here, the
-    // client would get an ASK redirect before the key has reached the target node.
+    // client would get an ASK redirect before the key has reached the target node. A command whose
+    // slot is arriving would be sent back to the node that has just sent it here.
     return occasion != Occasion.SLOW_SCRIPT
         && wait != Reason.MIGRATE
+        && wait != Reason.SLOT_ARRIVAL
         && dispatcher.refuses(client, request, nowMillis);
   }
 

@@ -7,6 +7,7 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.command.LaterTypeGuard;
+import dev.millrace.engine.command.SlotRecordPing;
 import dev.millrace.engine.keyspace.SkippedData;
 import dev.millrace.engine.protocol.Request;
 import org.jspecify.annotations.Nullable;
@@ -62,6 +63,7 @@ public final class StreamDispatch {
     if (LaterTypeGuard.isMark(request)) {
       call.keyspace().skipped().predatesLaterTypes(false);
     }
+    SlotRecordPing.replay(request, call.keyspace());
     effects.discard(true);
     isInBulk = inBulk;
     try {

@@ -107,6 +107,12 @@ public interface Plugin {
   }
 
   /**
+   * Called at the end of each round of the executor, before its replies are sent, so it must be
+   * cheap. It is also called while the dataset is loading.
+   */
+  default void endOfRound() {}
+
+  /**
    * Called on the shutdown thread when the server begins to stop. The plugin must stop any threads
    * and sockets that could write data or change the replication role. The executor is still
    * running, so resources used by commands, jobs or tasks must not be freed yet.

@@ -186,6 +186,13 @@ public final class Plugins implements PluginCommands {
     return !jobs.isEmpty();
   }
 
+  /** See {@link Plugin#endOfRound}. */
+  public void endOfRound() {
+    for (int i = 0; i < all.size(); i++) {
+      all.get(i).endOfRound();
+    }
+  }
+
   private void runJobs(long nowMillis) {
     for (Periodic job : jobs) {
       job.tick(nowMillis);

@@ -13,7 +13,20 @@ import java.util.List;
  */
 public interface ShardRole {
   /**
-   * Makes this node the master of its shard.
+   * Called once at each election of this node, before it serves a command or appends to the stream.
+   * The node takes the slots that its shard has committed.
+   *
+   * @param group the ID of the consensus group
+   * @param forcedEpoch the epoch of the group's creation or of its last forced takeover
+   */
+  void elected(String group, long epoch, long forcedEpoch);
+
+  /** Called when this node stops leading. It may also be called if the node has not led. */
+  void deposed();
+
+  /**
+   * Makes this node the master of its shard, if that has committed no slots from which {@link
+   * #elected} could do so. Call only while this node holds a lease.
    *
    * @param members the addresses of the in-sync replicas, in the format of {@link ReplicaOf#text}
    */

@@ -148,6 +148,7 @@ final class Rounds {
     tracking.roundEnded();
     digests.startIfDue();
     replication.commit().endOfRound();
+    server.plugins().endOfRound();
     replication.endOfRound();
     following.endOfRound();
     writeTimes.observe();

@@ -85,6 +85,24 @@ public final class Copies implements AutoCloseable {
    */
   public void mark(BitSet copied) {
     requireWritable();
+    SlotRange.of(copied).forEach(range -> keepMarkAfter(range.last()));
+    writeMarkers(copied);
+  }
+
+  /**
+   * Call before a marker in or before this slot is removed or shortened. It may also cover the next
+   * slots, whose copies would then pass for the shard's own keys after a restart or a failover.
+   */
+  private void keepMarkAfter(int slot) {
+    int next = slot + 1;
+    if (slots.get(next) && markerEntry(next) == 0) {
+      BitSet rest = new BitSet();
+      rest.set(next, slots.nextClearBit(next));
+      writeMarkers(rest);
+    }
+  }
+
+  private void writeMarkers(BitSet copied) {
     List<byte[]> command = new ArrayList<>(List.of(MSET));
     for (SlotRange range : SlotRange.of(copied)) {
       command.add(CopyMarks.name(range.first()));
@@ -98,16 +116,26 @@ public final class Copies implements AutoCloseable {
    * Called when this node has become the owner of these slots. Deletes their marker keys, so that
    * their data no longer counts as a copy.
    */
-  void unmark(BitSet owned) {
+  public void unmark(BitSet owned) {
     requireWritable();
+    SlotRange.of(owned).forEach(range -> keepMarkAfter(range.last()));
     List<byte[]> command = new ArrayList<>(List.of(DEL));
     SlotRange.of(owned).forEach(range -> command.add(CopyMarks.name(range.first())));
     commands.run(0, command);
     slots.andNot(owned);
   }
 
+  /** Like {@link #unmark}, for those of the owned slots that are marked. */
+  public void keepOwned(BitSet owned) {
+    BitSet marked = all();
+    marked.and(owned);
+    if (!marked.isEmpty()) {
+      unmark(marked);
+    }
+  }
+
   /** Rebuilds the slot set from the marker keys in the dataset. */
-  void loadMarkers() {
+  public void loadMarkers() {
     slots.clear();
     for (int first = 0; first < SlotHashing.SLOTS; first++) {
       long mark = keyspace.slots().keys(first) == 0 ? 0 : markerEntry(first);
@@ -116,6 +144,17 @@ public final class Copies implements AutoCloseable {
         slots.set(first, last + 1);
       }
     }
+    // SETSLOT IMPORTING deletes a slot's copies, but leaves a marker that began in a lower slot.
+    slots.stream()
+        .filter(slot -> cluster.slots().importingFrom(slot) != null)
+        .boxed()
+        .toList()
+        .forEach(slots::clear);
+  }
+
+  /** Forgets the markers, which this node's master changes from now on. */
+  void clear() {
+    slots.clear();
   }
 
   /**
@@ -181,6 +220,7 @@ public final class Copies implements AutoCloseable {
               }
             });
     if (command.size() == 1) {
+      keepMarkAfter(slot);
       command.add(mark);
     }
     commands.removeMigrated(command);

@@ -1,6 +1,8 @@
 package dev.millrace.engine.cluster.migration;
 
+import dev.millrace.engine.cluster.state.Cluster;
 import dev.millrace.engine.cluster.state.Handoffs;
+import dev.millrace.engine.cluster.state.SlotRequests;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandFlag;
@@ -16,16 +18,27 @@ import dev.millrace.engine.protocol.Request;
 public final class HeldSlots implements HeldWrites {
   private final SlotCheck slots;
   private final Handoffs handoffs;
+  private final SlotRequests requests;
 
-  /** Pauses writes to the slots that {@code handoffs} reports as paused. */
-  public HeldSlots(SlotCheck slots, Handoffs handoffs) {
+  /** Pauses the slots that the cluster is handing off, or waiting for. */
+  public HeldSlots(SlotCheck slots, Cluster cluster) {
     this.slots = slots;
-    this.handoffs = handoffs;
+    handoffs = cluster.handoffs();
+    requests = cluster.requests();
   }
 
   @Override
   public boolean any() {
-    return handoffs.isActive();
+    return handoffs.isActive() || requests.awaitsAny();
+  }
+
+  @Override
+  public boolean awaitsSlot(Client client, Request request, Command command) {
+    if (!requests.awaitsAny() || !command.accepts(request.argc())) {
+      return false;
+    }
+    int slot = slots.slot(client, request, command);
+    return slot >= 0 && requests.awaits(slot);
   }
 
   /**
@@ -36,7 +49,7 @@ public final class HeldSlots implements HeldWrites {
   public boolean mustWait(Client client, Request request, Command command) {
     int slot = slots.slot(client, request, command);
     if (slot == SlotFinder.NONE || command.has(CommandFlag.NO_MANDATORY_KEYS)) {
-      return !command.has(CommandFlag.PUBSUB);
+      return handoffs.isActive() && !command.has(CommandFlag.PUBSUB);
     }
     return slot >= 0 && handoffs.isPaused(slot);
   }

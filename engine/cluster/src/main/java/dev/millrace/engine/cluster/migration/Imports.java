@@ -13,6 +13,12 @@ import java.util.ArrayDeque;
 import java.util.BitSet;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,6 +36,7 @@ public final class Imports {
   private static final int RETAINED_TASKS = 32;
 
   private static final int FIELDS = 12;
+  private static final long STOP_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final Cluster cluster;
   private final PluginContext server;
@@ -39,6 +46,10 @@ public final class Imports {
   private final Copies copies;
   private final Leftovers leftovers;
   private final Deque<Task> tasks = new ArrayDeque<>();
+
+  /** Each import's thread and its end. A cancelled import may outlast the start of the next. */
+  private final Map<Thread, CompletableFuture<Boolean>> threads = new ConcurrentHashMap<>();
+
   private @Nullable TargetNode current;
 
   /**
@@ -107,6 +118,24 @@ public final class Imports {
     end();
   }
 
+  /**
+   * Ends the imports and waits for their threads, which need the executor until they have ended.
+   * Called on the shutdown thread.
+   */
+  public void stop() {
+    for (Map.Entry<Thread, CompletableFuture<Boolean>> running : threads.entrySet()) {
+      server.executor().execute(() -> cancel(tasks.getFirst(), "the server is shutting down"));
+      running.getKey().interrupt();
+      try {
+        boolean _ = environment.await(running.getValue(), STOP_NANOS);
+      } catch (ExecutionException | TimeoutException e) {
+        LOG.warn("A slot import has not ended before the shutdown: {}", e.toString());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
   private boolean isBusy() {
     return current != null && !tasks.getFirst().stage().isOver();
   }
@@ -137,6 +166,9 @@ public final class Imports {
       throw new CommandError(
           "ERR a slot is being imported with MIGRATE; finish that with redis-cli --cluster fix");
     }
+    if (slots.intersects(cluster.requests().requested())) {
+      throw new CommandError("ERR an earlier move of these slots waits for the source's answer");
+    }
     end();
     leftovers.moving(slots);
     Task task = new Task(newId.get(), slots, source.id(), environment.currentTimeMillis());
@@ -146,10 +178,25 @@ public final class Imports {
     }
     TargetNode target = new TargetNode(cluster, server, copies, fromReplica);
     current = target;
-    environment
-        .newVirtualThread("slot-import", new Move(task, target, finders.get(), settings))
-        .start();
+    start(new Move(task, target, finders.get(), settings));
     call.reply().bulk(task.id());
+  }
+
+  private void start(Move move) {
+    CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    Thread thread =
+        environment.newVirtualThread(
+            "slot-import",
+            () -> {
+              try {
+                move.run();
+              } finally {
+                ended.complete(true);
+              }
+            });
+    threads.values().removeIf(CompletableFuture::isDone);
+    threads.put(thread, ended);
+    thread.start();
   }
 
   /** Cancels one migration, or all if {@code id} is null, and replies with the count. */

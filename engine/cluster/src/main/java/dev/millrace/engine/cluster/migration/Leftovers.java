@@ -55,10 +55,13 @@ final class Leftovers {
     if (cluster.nodes().self().isMaster() && !wasWritable) {
       copies.loadMarkers();
       inherited = copies.all();
+    } else if (!cluster.nodes().self().isMaster()) {
+      copies.clear();
     }
     wasWritable = copies.isWritable();
     BitSet left = copies.all();
     left.andNot(moving);
+    left.andNot(cluster.requests().requested());
     asked.and(left);
     confirmed.and(left);
     inherited.and(left);
@@ -85,7 +88,7 @@ final class Leftovers {
   private void confirmOwners(BitSet left) {
     left.andNot(asked);
     FormerLeaders formerLeaders = cluster.formerLeaders();
-    if (!formerLeaders.isEmpty()) {
+    if (!formerLeaders.areAccountedFor()) {
       // One of them may have claimed these slots, and would then have no keys but these.
       left.andNot(inherited);
     }

@@ -11,6 +11,7 @@ import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.io.IOException;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +60,7 @@ final class Move implements Runnable {
       "a replica of this node has not acknowledged the imported keys; repair it, or remove it with"
           + " CLUSTER FORGET";
 
+  private static final String CHANGED = "the cluster or the copied keys changed during the handoff";
   private static final String AOF_BEHIND = "the AOF of this node has not stored the imported keys";
 
   private final Task task;
@@ -87,9 +89,9 @@ final class Move implements Runnable {
       while (!task.stage().isOver()) {
         step();
       }
-    } catch (CancellationException canceled) {
+    } catch (CancellationException | InterruptedException canceled) {
       LOG.info("Migration of slots {} was cancelled", task.ranges());
-    } catch (InterruptedException | RuntimeException e) {
+    } catch (RuntimeException e) {
       fail(String.valueOf(e.getMessage()));
     } finally {
       disconnect();
@@ -291,6 +293,55 @@ final class Move implements Runnable {
   private void takeOver(Source owner, SourceControl connection)
       throws IOException, InterruptedException {
     awaitDurableCopy();
+    if (target.mustRequest(owner)) {
+      request(owner, connection);
+    } else {
+      claim(owner, connection);
+    }
+  }
+
+  /** Between shards with voters: the request's commit also commits the copy that precedes it. */
+  private void request(Source owner, SourceControl connection)
+      throws IOException, InterruptedException {
+    long start = nowMillis();
+    long end = connection.pauseWrites(PAUSE_MILLIS);
+    try {
+      awaitLastWrite(end, start);
+      CompletableFuture<Outcome> decided = target.request(task.slots(), owner, end);
+      if (decided == null) {
+        throw new IOException(CHANGED);
+      }
+      task.waitsFor("the source has not confirmed that it has given up the slots");
+      switch (await(decided)) {
+        case OWNED -> complete(nowMillis() - start);
+        case LOST -> throw copyAgain("the source's write pause ended before it got the request");
+        case UNKNOWN ->
+            fail(
+                "this node stopped leading; its successor takes the slots if the source has released them");
+      }
+    } finally {
+      resumeWrites(connection);
+    }
+  }
+
+  /** Unlike {@code join}, this ends when the server stops. */
+  private static Outcome await(CompletableFuture<Outcome> decided) throws InterruptedException {
+    try {
+      return decided.get();
+    } catch (ExecutionException impossible) {
+      throw new IllegalStateException(impossible);
+    }
+  }
+
+  private void awaitLastWrite(long end, long startMillis) throws IOException, InterruptedException {
+    if (!isApplied(end, startMillis + CLAIM_MILLIS)) {
+      throw new IOException("timed out waiting for the source's last write");
+    }
+  }
+
+  /** Takes the slots by a greater config epoch, as {@link Handoffs} describes. */
+  private void claim(Source owner, SourceControl connection)
+      throws IOException, InterruptedException {
     target.saveNodeFile();
     long epoch = target.reserveEpochs();
     if (!awaitCondition(nowMillis() + QUORUM_MILLIS, target::hasEpochs)) {
@@ -299,9 +350,7 @@ final class Move implements Runnable {
     long start = nowMillis();
     long end = connection.pauseWrites(PAUSE_MILLIS);
     try {
-      if (!isApplied(end, start + CLAIM_MILLIS)) {
-        throw new IOException("timed out waiting for the source's last write");
-      }
+      awaitLastWrite(end, start);
       long copied = target.requestAcks();
       if (!isReplicated(copied, start + CLAIM_MILLIS)) {
         throw new IOException(REPLICAS_BEHIND);
@@ -312,7 +361,7 @@ final class Move implements Runnable {
       connection.reserve(epoch, PAUSE_MILLIS);
       CompletableFuture<Outcome> decided = target.claim(task.slots(), owner, copied);
       if (decided == null) {
-        throw new IOException("the cluster or the copied keys changed during the handoff");
+        throw new IOException(CHANGED);
       }
       finish(decided, connection, start);
     } finally {
@@ -338,13 +387,18 @@ final class Move implements Runnable {
       // during the attempt, so its data may be stale. Copy the slots again.
       throw copyAgain("the source kept the slots under a greater epoch");
     }
-    task.writesHeld(decidedMillis - startMillis);
     if (!connection.isFenced() && decidedMillis > pausedUntil) {
+      task.writesHeld(decidedMillis - startMillis);
       fail(
           "this node owns the slots, but the source's write pause expired first: writes that the"
               + " source accepted after it may be lost");
       return;
     }
+    complete(decidedMillis - startMillis);
+  }
+
+  private void complete(long pausedMillis) {
+    task.writesHeld(pausedMillis);
     LOG.info(
         "Slots {} imported; writes to them were paused for {} ms",
         task.ranges(),
@@ -378,7 +432,7 @@ final class Move implements Runnable {
         pausedUntil = nowMillis() <= pausedUntil ? sent + PAUSE_MILLIS : pausedUntil;
       } catch (IOException e) {
         LOG.debug("Cannot extend the source's write pause: {}", e.toString());
-        Outcome _ = decided.join();
+        Outcome _ = await(decided);
       } finally {
         interruption.cancel(false);
       }

@@ -77,6 +77,7 @@ public final class OpenSlotsFeed {
             .filter(replica -> replica.state() == Replica.State.ONLINE)
             .toList();
     if (!informed.containsAll(online)) {
+      cluster.recordKeeper().repeat();
       if (everAnnounced) {
         send(ALL_STABLE);
       }
@@ -86,6 +87,12 @@ public final class OpenSlotsFeed {
       }
     }
     informed = online;
+    // The answer to a request closes a slot without a command.
+    announced.stream()
+        .filter(slot -> !cluster.slots().isOpen(slot))
+        .boxed()
+        .toList()
+        .forEach(this::announce);
   }
 
   private void announce(int slot) {

@@ -4,6 +4,7 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.engine.cluster.state.Cluster;
 import dev.millrace.engine.cluster.state.Handoffs.Outcome;
 import dev.millrace.engine.cluster.state.Node;
+import dev.millrace.engine.cluster.state.RecordKeeper;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.keyspace.EvictionPolicy;
@@ -332,6 +333,58 @@ final class TargetNode {
             .anyMatch(replica -> replica.isServer() && replica.state() != Replica.State.ONLINE));
   }
 
+  /** Whether the source must release the slots, because both shards have voters. */
+  boolean mustRequest(Source from) {
+    return ask(() -> {
+      Node source = cluster.nodes().find(from.id());
+      return source != null && cluster.requests().isNeededFor(source);
+    });
+  }
+
+  /**
+   * Asks the source for the imported slots. Does nothing unless they are fully copied.
+   *
+   * @param sourceOffset the offset of the source's stream up to which they are copied
+   * @return a future for the outcome; null if no request was made
+   */
+  @Nullable CompletableFuture<Outcome> request(BitSet slots, Source from, long sourceOffset) {
+    return ask(() -> {
+      Node source = cluster.nodes().find(from.id());
+      if (source == null || !isCopied(slots) || !cluster.requests().isNeededFor(source)) {
+        return null;
+      }
+      claimed = true;
+      cluster.requests().requestCopied(slots, source, sourceOffset);
+      CompletableFuture<Outcome> decided = new CompletableFuture<>();
+      cluster
+          .recordKeeper()
+          .await(
+              () -> !slots.intersects(cluster.requests().requested()),
+              RecordKeeper.NO_LIMIT,
+              result -> {
+                Outcome outcome = outcomeOf(result, slots);
+                complete = false;
+                claimed = outcome != Outcome.LOST;
+                decided.complete(outcome);
+              });
+      return decided;
+    });
+  }
+
+  private Outcome outcomeOf(RecordKeeper.Result result, BitSet slots) {
+    if (result != RecordKeeper.Result.COMMITTED) {
+      return Outcome.UNKNOWN;
+    }
+    Node self = cluster.nodes().self();
+    return slots.stream().allMatch(slot -> cluster.slots().owner(slot) == self)
+        ? Outcome.OWNED
+        : Outcome.LOST;
+  }
+
+  private boolean isCopied(BitSet slots) {
+    return complete && copies.areMarked(slots) && copies.isWritable();
+  }
+
   /**
    * Tries to take ownership of the imported slots. Does nothing unless they are fully copied and
    * the migration source still owns them.
@@ -341,7 +394,7 @@ final class TargetNode {
   @Nullable CompletableFuture<Outcome> claim(BitSet slots, Source from, long copiedOffset) {
     return ask(() -> {
       Node source = cluster.nodes().find(from.id());
-      if (source == null || !complete || !copies.areMarked(slots) || !copies.isWritable()) {
+      if (source == null || !isCopied(slots)) {
         return null;
       }
       CompletableFuture<Outcome> decided = new CompletableFuture<>();

@@ -211,6 +211,9 @@ public final class Changes {
       }
     }
     known.nodes.liftBans();
+    if (known.leader != null) {
+      known.leader.reset();
+    }
     if (hard) {
       self.shardId("");
       known.currentEpoch = 0;

@@ -1,5 +1,6 @@
 package dev.millrace.engine.cluster.state;
 
+import dev.millrace.engine.cluster.state.Node.Keeping;
 import java.util.BitSet;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -36,6 +37,40 @@ final class Claims {
    * Updates slot ownership after a master announces its complete set of slots and its config epoch.
    */
   void onClaim(Node master, long epoch, BitSet claimed) {
+    boolean keepsOwn = isOutdatedLeader(master);
+    if (keepsOwn
+        && master.keeping == Keeping.TABLE
+        && epoch >= known.self().configEpoch
+        && claimed.intersects(known.self().slots)) {
+      // The other nodes believe the greater epoch.
+      known.takeNextEpoch();
+      durable.changed();
+    }
+    apply(master, epoch, claimed, keepsOwn);
+  }
+
+  /**
+   * Like {@link #onClaim}, for a claim that a third node reports. That node may have combined a new
+   * epoch with old slots, so its report takes no slot that two shards with records have moved.
+   */
+  void onUpdate(Node master, long epoch, BitSet claimed) {
+    boolean mayKeepRecord = master.keeping != Keeping.TABLE && !known.sharesGroupWith(master);
+    apply(
+        master,
+        epoch,
+        claimed,
+        isOutdatedLeader(master) || (known.leader != null && mayKeepRecord));
+  }
+
+  /** A former leader that runs an earlier release claims slots without having committed that. */
+  private boolean isOutdatedLeader(Node master) {
+    return known.leader != null
+        && known.leader.basis == SlotRecord.Basis.COMPLETE
+        && master.keeping != Keeping.RECORD
+        && known.sharesGroupWith(master);
+  }
+
+  private void apply(Node master, long epoch, BitSet claimed, boolean keepsOwn) {
     Node self = known.self();
     if (master == self || claimed.equals(master.slots)) {
       return;
@@ -51,7 +86,8 @@ final class Claims {
       Node owner = slots.owner(slot);
       if (owner == master) {
         slots.claimed(slot, true);
-      } else if ((slots.importingFrom(slot) == null || slots.importingFrom(slot) == master)
+      } else if (!(keepsOwn && owner == self)
+          && (slots.importingFrom(slot) == null || slots.importingFrom(slot) == master)
           && (owner == null || !slots.isClaimed(slot) || owner.configEpoch < epoch)) {
         if (owner == self) {
           lost.set(slot);
@@ -126,7 +162,9 @@ final class Claims {
    */
   void compareWithKeys() {
     Node self = known.self();
-    if (!self.isMaster()) {
+    SlotRecord record = known.stored.get();
+    if (!self.isMaster() || (record != null && known.nodes.find(record.author()) != null)) {
+      // With voters, the record says which slots the keys belong to.
       return;
     }
     for (int slot = 0; slot < SlotTable.SLOTS; slot++) {

@@ -33,10 +33,19 @@ public final class Cluster {
   private final OwnerConfirmations confirmations;
   private final FormerLeaders formerLeaders;
   private final Handoffs handoffs;
+  private final RecordKeeper keeper;
+  private final RecordAdoption adoption;
+  private final SlotRequests requests;
+  private final SlotReleases releases;
+  private final PeerRecords peerRecords;
   private final Probes probes;
   private final PacketHandler packetHandler;
   private final Rounds rounds;
   private long changesSeen;
+
+  /** The last content of nodes.conf that had nothing uncommitted. */
+  private String committedFile = "";
+
   private @Nullable PacketType droppedType;
 
   /** Creates a node whose state is empty until {@link #begin}. */
@@ -44,7 +53,7 @@ public final class Cluster {
     this.world = world;
     known = new ClusterView(world, host);
     text = new NodesText(known, settings.busUsesTls());
-    durable = new DurableState(world, text::file);
+    durable = new DurableState(world, this::file);
     sender = new Sender(world, host, settings, known, durable, traffic);
     condition = new Condition(world, settings, known, sender);
     failures = new Failures(world, settings, known, sender, durable);
@@ -56,6 +65,11 @@ public final class Cluster {
     Handover handover = new Handover(world, host, sender);
     Roles roles = new Roles(host, known, sender, durable, condition, handover);
     claims = new Claims(host, settings, known, roles, sender, durable);
+    keeper = new RecordKeeper(world, known, sender, durable, formerLeaders);
+    adoption = new RecordAdoption(world, host, known, roles, durable, keeper);
+    requests = new SlotRequests(world, host, known, sender, durable, keeper);
+    releases = new SlotReleases(host, known, durable, keeper, handoffs);
+    peerRecords = new PeerRecords(known, durable, requests, releases);
     Votes votes = new Votes(world, settings, known, sender, durable);
     Candidacy candidacy =
         new Candidacy(world, host, settings, known, sender, durable, handover, roles, failures);
@@ -93,7 +107,9 @@ public final class Cluster {
    */
   public void begin(String file) throws NodesFileException {
     if (!file.isBlank()) {
+      known.isFileOfEarlierRelease = true;
       text.read(file, world);
+      committedFile = file;
       probes.restartedFrom(known.self().address());
       LOG.info("Node configuration loaded, I'm {}", known.self());
       return;
@@ -104,6 +120,13 @@ public final class Cluster {
     known.nodes.add(self);
     LOG.info("No cluster configuration found, I'm {}", self.id());
     durable.saveBeforeSending();
+  }
+
+  private String file() {
+    if (keeper.isCommitted() || committedFile.isEmpty()) {
+      committedFile = text.file();
+    }
+    return text.withCurrentEpochs(committedFile);
   }
 
   /** Called once the dataset is loaded; the node then takes part in the cluster. */
@@ -119,6 +142,9 @@ public final class Cluster {
     collision.advance();
     confirmations.advance();
     handoffs.tick();
+    peerRecords.followLeaders();
+    requests.tick();
+    keeper.changed();
     probes.next();
     condition.tick();
     updateAndSave();
@@ -158,7 +184,7 @@ public final class Cluster {
       handoffs.postpone(() -> received(link, packet));
     } else if (!link.isClosed() && packet.type() != droppedType) {
       traffic.received(packet.type());
-      packetHandler.handle(link, packet);
+      peerRecords.received(packet, () -> packetHandler.handle(link, packet));
       handoffs.onPacket(packet.header());
       updateAndSave();
     }
@@ -226,6 +252,26 @@ public final class Cluster {
    */
   public Handoffs handoffs() {
     return handoffs;
+  }
+
+  public RecordKeeper recordKeeper() {
+    return keeper;
+  }
+
+  public RecordAdoption adoption() {
+    return adoption;
+  }
+
+  public StoredRecord storedRecord() {
+    return known.stored;
+  }
+
+  public SlotRequests requests() {
+    return requests;
+  }
+
+  public SlotReleases releases() {
+    return releases;
   }
 
   /** The slots that this node's master is migrating key by key. */

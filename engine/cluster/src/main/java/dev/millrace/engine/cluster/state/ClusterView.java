@@ -2,6 +2,7 @@ package dev.millrace.engine.cluster.state;
 
 import dev.millrace.engine.cluster.wire.NodeFlag;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A node's view of its cluster: nodes, slots and epochs. Each epoch belongs to one master, which
@@ -16,6 +17,16 @@ final class ClusterView {
   final AbandonedSlots abandonedSlots;
   final OpenSlots openSlots;
   final MasterImports masterImports = new MasterImports();
+  final StoredRecord stored = new StoredRecord();
+
+  /** Null unless this node has voters and leads its shard. */
+  @Nullable LeaderState leader;
+
+  /** What a leader announces instead of its table, which may be uncommitted; otherwise null. */
+  @Nullable Announcement announced;
+
+  /** Whether an earlier release wrote nodes.conf, and this node has not been elected since. */
+  boolean isFileOfEarlierRelease;
 
   /**
    * True while this node has announced ownership of imported slots and awaits the outcome. This
@@ -46,6 +57,45 @@ final class ClusterView {
     return nodes.self();
   }
 
+  /** What this node says about itself on the cluster bus. */
+  Announcement announcement() {
+    Node self = self();
+    if (announced != null && self.isMaster()) {
+      return announced;
+    }
+    Node master = self.master();
+    Node owner = self.shard();
+    return new Announcement(
+        master == null ? "" : master.id(), owner.configEpoch, owner.slots, null);
+  }
+
+  /** Once a shard has a {@link SlotRecord}, only its leader may take slots or a new epoch. */
+  boolean mayChangeOwnState() {
+    return leader != null || stored.get() == null;
+  }
+
+  /** Whether a node is in this leader's consensus group, or was in it when it was last heard. */
+  boolean sharesGroupWith(Node node) {
+    return leader != null && !node.group.isEmpty()
+        ? node.group.equals(leader.group)
+        : node.shardId().equals(self().shardId());
+  }
+
+  /** The current master of another shard, as far as it is known here; null if none is. */
+  @Nullable Node masterOf(SlotMove.Peer peer) {
+    Node named = nodes.find(peer.node());
+    Node master = named == null ? null : named.shard();
+    for (Node node : nodes.all()) {
+      Announcement claim = node.lastClaim;
+      if (claim != null
+          && peer.is(node)
+          && (master == null || claim.configEpoch() > master.configEpoch)) {
+        master = node;
+      }
+    }
+    return master == self() ? null : master;
+  }
+
   /** The number of masters needed for a quorum. */
   int majority() {
     return size / 2 + 1;
@@ -71,14 +121,15 @@ final class ClusterView {
 
   /** Bumps this node's config epoch without consensus. */
   void takeNextEpoch() {
-    currentEpoch++;
-    self().configEpoch = currentEpoch;
+    raiseEpochTo(currentEpoch + 1);
   }
 
   /** Raises this node's config epoch to at least the given value. */
   void raiseEpochTo(long epoch) {
     observeEpoch(epoch);
-    self().configEpoch = Math.max(self().configEpoch, epoch);
+    if (mayChangeOwnState()) {
+      self().configEpoch = Math.max(self().configEpoch, epoch);
+    }
   }
 
   /** Whether this node's config epoch is the greatest in the cluster. */

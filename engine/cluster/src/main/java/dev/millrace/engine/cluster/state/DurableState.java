@@ -29,6 +29,9 @@ final class DurableState {
   private long heldBytes;
   private long lastRequiredChange;
 
+  /** The file's content; null if it must be written again. */
+  private @Nullable String onDisk;
+
   /** {@code content} supplies the text to save. */
   DurableState(World world, Supplier<String> content) {
     this.world = world;
@@ -84,6 +87,7 @@ final class DurableState {
    * @param then called with null once it is on disk, or with the error
    */
   void save(Consumer<@Nullable String> then) {
+    onDisk = null;
     writer.save(writer.changed(), then);
   }
 
@@ -93,9 +97,15 @@ final class DurableState {
   }
 
   private void write(Consumer<@Nullable String> then) {
+    String text = content.get();
+    if (text.equals(onDisk)) {
+      then.accept(null);
+      return;
+    }
     world.save(
-        content.get(),
+        text,
         failure -> {
+          onDisk = failure == null ? text : null;
           then.accept(failure);
           // Start the next write now, so that held packets do not wait for the next tick.
           run();

@@ -76,6 +76,7 @@ final class EpochCollision {
     return self.isMaster()
         && other.isMaster()
         && !known.hasReservedEpoch
+        && known.mayChangeOwnState()
         && self.id().compareTo(other.id()) < 0;
   }
 

@@ -11,6 +11,9 @@ import org.slf4j.LoggerFactory;
  * node may own slots of which its successor had not heard. It returns as a follower, so the keys of
  * those slots survive only if the leader keeps them and takes the slots.
  *
+ * <p>That is needed only until the shard has a complete {@link SlotRecord}: after an upgrade from a
+ * release that keeps none, or after a forced takeover.
+ *
  * <p>Owned by: executor thread.
  */
 public final class FormerLeaders {
@@ -40,7 +43,12 @@ public final class FormerLeaders {
         && node.shardId().equals(known.self().shardId());
   }
 
-  public boolean isEmpty() {
+  /** Whether there is none, or the shard's record says all that they could. */
+  public boolean areAccountedFor() {
+    return isEmpty() || (known.leader != null && known.leader.basis == SlotRecord.Basis.COMPLETE);
+  }
+
+  boolean isEmpty() {
     return known.nodes.all().stream().noneMatch(this::contains);
   }
 
@@ -51,10 +59,13 @@ public final class FormerLeaders {
    * greater epoch, and be the only node that knows it (see {@link Handoffs}).
    */
   public void takeSlotsOf(Node follower) {
-    if (!contains(follower) || !known.self().isMaster()) {
+    if (!contains(follower) || !known.self().isMaster() || areAccountedFor()) {
       return;
     }
     BitSet claimed = known.slots.claimedBy(follower);
+    if (known.leader != null) {
+      claimed.andNot(known.leader.slots(SlotMove.Kind.RELEASED::equals));
+    }
     if (claimed.isEmpty()) {
       return;
     }

@@ -10,7 +10,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The last step of an atomic slot migration: slot ownership passes from the source to the target.
- * The two nodes never accept writes to the slots at the same time.
+ * The two nodes never accept writes to the slots at the same time. Two shards with voters use only
+ * the pause, and then {@link SlotRequests}.
  *
  * <pre>
  *   target                                       source
@@ -44,7 +45,9 @@ public final class Handoffs {
   public enum Outcome {
     OWNED,
     /** Another master has the slots under a greater epoch. */
-    LOST
+    LOST,
+    /** This node has stopped leading its shard. Its successor learns the outcome. */
+    UNKNOWN
   }
 
   private final World world;
@@ -96,7 +99,7 @@ public final class Handoffs {
         throw new CommandError("TRYAGAIN another slot migration or a failover is in progress");
       }
       slots.stream().forEach(this::requireStable);
-      export = new SlotExport(importer, slots, known, sender, durable);
+      export = new SlotExport(importer, slots, host.offset(), known, sender, durable);
       outgoing = export;
     }
     export.extend(world.now() + Math.min(millis, PAUSE_MILLIS_MAX));
@@ -129,6 +132,22 @@ public final class Handoffs {
     SlotExport export = exportTo(importer);
     if (export != null) {
       export.end(this::exportEnded);
+    }
+  }
+
+  /** Whether writes to these slots are paused, and have been since an offset in the given range. */
+  boolean isPausedSince(BitSet slots, long earliestOffset, long latestOffset) {
+    return outgoing != null
+        && outgoing.isOpen()
+        && outgoing.slots.equals(slots)
+        && earliestOffset <= outgoing.startOffset
+        && outgoing.startOffset <= latestOffset;
+  }
+
+  /** Ends the write pause of slots that this node has released ({@link SlotReleases}). */
+  void released(BitSet slots) {
+    if (outgoing != null && outgoing.slots.equals(slots)) {
+      resume(outgoing.importer);
     }
   }
 

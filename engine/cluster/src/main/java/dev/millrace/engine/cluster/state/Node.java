@@ -19,6 +19,15 @@ import org.jspecify.annotations.Nullable;
  * means never.
  */
 public final class Node {
+  /** Where a node keeps the slots of its shard, as its packets say. */
+  enum Keeping {
+    UNKNOWN,
+    /** Only in its own table, as stock nodes, nodes without voters and earlier releases do. */
+    TABLE,
+    /** In a committed {@link SlotRecord}. */
+    RECORD
+  }
+
   final Set<NodeFlag> flags = EnumSet.noneOf(NodeFlag.class);
 
   /** The slots of a master, maintained by {@link SlotTable}. */
@@ -64,6 +73,15 @@ public final class Node {
   boolean needsMeet;
 
   Dialect dialect = Dialect.UNKNOWN;
+
+  // The next three are noted only by a node with voters, and are not saved in nodes.conf.
+  Keeping keeping = Keeping.UNKNOWN;
+
+  /** The ID of the consensus group that the node has been heard to lead; otherwise empty. */
+  String group = "";
+
+  /** The latest claim in a packet of the node itself; null unless it was a master then. */
+  @Nullable Announcement lastClaim;
 
   private final List<Node> replicas = new ArrayList<>();
   private String id;

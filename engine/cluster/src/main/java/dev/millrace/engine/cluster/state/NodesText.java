@@ -66,11 +66,22 @@ public final class NodesText {
     for (SlotRange range : SlotRange.of(known.slots.unclaimed())) {
       out.append(' ').append(UNCLAIMED).append(range.first()).append(' ').append(range.last());
     }
+    if (known.stored.isKept()) {
+      // An earlier release ignores this variable, and drops it.
+      out.append(" slotRecord 1");
+    }
     if (known.self().isReplica()) {
       known.masterData.syncedEpoch().ifPresent(epoch -> out.append(" syncedEpoch ").append(epoch));
       known.masterImports.variables().forEach(variable -> out.append(' ').append(variable));
     }
     return out.append('\n').toString();
+  }
+
+  /** Returns an earlier output of {@link #file}, with the epochs of elections as they are now. */
+  String withCurrentEpochs(String file) {
+    return file.replaceFirst(
+        "(?m)^vars currentEpoch \\d+ lastVoteEpoch \\d+",
+        "vars currentEpoch " + known.currentEpoch + " lastVoteEpoch " + known.lastVoteEpoch);
   }
 
   /** Formats one line per node, using the addresses known on the cluster bus. */
@@ -212,6 +223,7 @@ public final class NodesText {
       switch (words.get(i).toLowerCase(java.util.Locale.ROOT)) {
         case "currentepoch" -> known.currentEpoch = value;
         case "lastvoteepoch" -> known.lastVoteEpoch = value;
+        case "slotrecord" -> known.isFileOfEarlierRelease = false;
         case "syncedepoch" -> known.masterData.synced(value);
         case String name when name.startsWith(UNCLAIMED) -> {
           for (int slot : SlotRange.parse(name.substring(UNCLAIMED.length()) + "-" + value)) {

@@ -1,7 +1,6 @@
 package dev.millrace.engine.cluster.state;
 
 import dev.millrace.engine.cluster.wire.Body;
-import dev.millrace.engine.cluster.wire.Dialect;
 import dev.millrace.engine.cluster.wire.Extensions;
 import dev.millrace.engine.cluster.wire.Gossip;
 import dev.millrace.engine.cluster.wire.Header;
@@ -206,7 +205,7 @@ final class PacketHandler {
       handlers.roles.markMaster(owner);
       owner.configEpoch = claim.configEpoch();
       durable.saveBeforeSending();
-      handlers.claims.onClaim(owner, claim.configEpoch(), claim.slots());
+      handlers.claims.onUpdate(owner, claim.configEpoch(), claim.slots());
     }
   }
 
@@ -264,10 +263,8 @@ final class PacketHandler {
       from.shardId(shardId);
       durable.changed();
     }
-    // Servers newer than Redis 7.0 send no packet extensions after a restart, until they hear from
-    // this node. In that case, keep the names and addresses that the peer announced earlier.
-    boolean isWithheld = shardId.isEmpty() && extensions.dialect() != Dialect.REDIS_7_0;
-    if (!isWithheld && !from.profile().equals(extensions.profile())) {
+    // Keep the names and addresses that a peer announced before its restart.
+    if (!extensions.isWithheld() && !from.profile().equals(extensions.profile())) {
       from.profile(extensions.profile());
       durable.changed();
     }

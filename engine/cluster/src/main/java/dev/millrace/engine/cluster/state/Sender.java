@@ -5,10 +5,13 @@ import dev.millrace.engine.cluster.wire.Body;
 import dev.millrace.engine.cluster.wire.Dialect;
 import dev.millrace.engine.cluster.wire.Extensions;
 import dev.millrace.engine.cluster.wire.Header;
+import dev.millrace.engine.cluster.wire.NodeFlag;
 import dev.millrace.engine.cluster.wire.Packet;
 import dev.millrace.engine.cluster.wire.PacketCodec;
 import dev.millrace.engine.cluster.wire.PacketType;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -98,6 +101,11 @@ final class Sender {
     }
     Extensions extensions =
         new Extensions(true, settings.profile(), known.self().shardId(), known.nodes.forgotten());
+    if (known.stored.isKept()) {
+      SlotRecord record = known.announcement().record();
+      boolean isTold = record != null && peer != null && peer.keeping == Node.Keeping.RECORD;
+      extensions = extensions.withSlotRecord(isTold ? record.toldTo(peer).text() : "");
+    }
     Body body = new Body.Nodes(gossip.select(peer), extensions.limitedTo(dialect));
     send(link, type, encode(type, body, false, address));
   }
@@ -134,8 +142,14 @@ final class Sender {
    * config epoch.
    */
   void sendUpdate(Node staleNode, Node owner) {
-    Body claim = new Body.Claim(owner.id(), owner.configEpoch, known.slots.claimedBy(owner));
-    send(staleNode.outbound(), PacketType.UPDATE, claim, false);
+    Announcement claim =
+        owner == known.self()
+            ? known.announcement()
+            : new Announcement("", owner.configEpoch, known.slots.claimedBy(owner), null);
+    if (claim.master().isEmpty()) {
+      Body body = new Body.Claim(owner.id(), claim.configEpoch(), claim.slots());
+      send(staleNode.outbound(), PacketType.UPDATE, body, false);
+    }
   }
 
   /** Asks all masters to vote for this node. */
@@ -208,18 +222,24 @@ final class Sender {
 
   private byte[] encode(PacketType type, Body body, boolean forced, Address address) {
     Node self = known.self();
-    Node owner = self.shard();
-    Node master = self.master();
+    Announcement own = known.announcement();
+    Set<NodeFlag> flags = self.flags;
+    if (self.isMaster() && !own.master().isEmpty()) {
+      // This node has been elected, but has not committed that yet.
+      flags = EnumSet.copyOf(flags);
+      flags.remove(NodeFlag.MASTER);
+      flags.add(NodeFlag.REPLICA);
+    }
     Header header =
         new Header(
             self.id(),
-            master == null ? "" : master.id(),
-            self.flags,
+            own.master(),
+            flags,
             address,
             known.currentEpoch,
-            owner.configEpoch,
+            own.configEpoch(),
             host.offset(),
-            owner.slots,
+            own.slots(),
             isOk,
             isPaused,
             forced);

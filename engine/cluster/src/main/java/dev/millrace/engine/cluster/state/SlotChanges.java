@@ -2,6 +2,7 @@ package dev.millrace.engine.cluster.state;
 
 import dev.millrace.engine.command.CommandError;
 import java.util.BitSet;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,10 +40,19 @@ public final class SlotChanges {
     return new CommandError("ERR " + text);
   }
 
+  private void requireLeader() {
+    if (!known.mayChangeOwnState()
+        || (known.leader != null && !known.stored.store().isWritable())) {
+      throw new CommandError(
+          "TRYAGAIN only the shard's leader can change its slots; see MILLRACE CONSENSUS");
+    }
+  }
+
   // Slots
 
   /** Assigns unowned slots to this node. */
   public void addSlots(int... slots) {
+    requireLeader();
     for (int slot : validated(slots, false)) {
       known.slots.setImporting(slot, null);
       known.slots.assign(slot, known.self());
@@ -52,6 +62,9 @@ public final class SlotChanges {
 
   /** Marks slots as unassigned in this node's view. */
   public void deleteSlots(int... slots) {
+    if (IntStream.of(slots).anyMatch(known.self().slots::get)) {
+      requireLeader();
+    }
     for (int slot : validated(slots, true)) {
       known.slots.setImporting(slot, null);
       known.slots.free(slot);
@@ -78,6 +91,9 @@ public final class SlotChanges {
     if (host.keys() != 0) {
       throw refused("DB must be empty to perform CLUSTER FLUSHSLOTS.");
     }
+    if (known.self().hasSlots()) {
+      requireLeader();
+    }
     known.slots.freeAllOf(known.self());
     durable.changed();
   }
@@ -94,6 +110,7 @@ public final class SlotChanges {
     if (known.slots.owner(slot) != known.self()) {
       throw refused("I'm not the owner of hash slot " + slot);
     }
+    requireLeader();
     known.slots.setMigrating(slot, master(id, "I don't know about node "));
     durable.changed();
   }
@@ -104,6 +121,10 @@ public final class SlotChanges {
       throw refused("I'm already the owner of hash slot " + slot);
     }
     Node source = master(id, "I don't know about node ");
+    requireLeader();
+    if (known.leader != null && known.leader.slots(SlotMove.Kind.COPIED::equals).get(slot)) {
+      throw refused("an import of this slot waits for the source's answer");
+    }
     host.deleteCopies(slot);
     known.slots.setImporting(slot, source);
     durable.changed();
@@ -119,6 +140,9 @@ public final class SlotChanges {
 
   /** SETSLOT STABLE: clears a slot's migrating and importing states. */
   public void setStable(int slot) {
+    if (known.slots.isOpen(slot)) {
+      requireLeader();
+    }
     known.slots.setImporting(slot, null);
     known.slots.setMigrating(slot, null);
     durable.changed();
@@ -129,6 +153,9 @@ public final class SlotChanges {
     Node self = known.self();
     Node owner = master(id, "Unknown node ");
     boolean wasOurs = known.slots.owner(slot) == self;
+    if (wasOurs || owner == self) {
+      requireLeader();
+    }
     long keys = host.keys(slot);
     if (wasOurs && owner != self && keys != 0) {
       throw refused(
@@ -141,7 +168,9 @@ public final class SlotChanges {
     }
     known.slots.assign(slot, owner);
     durable.changed();
-    if (wasOurs && owner != self && !self.hasSlots() && settings.allowReplicaMigration()) {
+    // With voters, an emptied group stays a shard of its own.
+    boolean mayFollow = settings.allowReplicaMigration() && !host.isLedByVoters();
+    if (wasOurs && owner != self && !self.hasSlots() && mayFollow) {
       LOG.info("Lost my last slot to {}. Reconfiguring myself as its replica", owner);
       roles.follow(owner);
     }
@@ -158,7 +187,7 @@ public final class SlotChanges {
 
   /** Bumps the config epoch without consensus, unless it is already the greatest. */
   public boolean bumpEpoch() {
-    if (known.hasGreatestEpoch()) {
+    if (known.hasGreatestEpoch() || !known.mayChangeOwnState()) {
       return false;
     }
     known.takeNextEpoch();

@@ -23,6 +23,10 @@ final class SlotExport {
 
   final long importer;
   final BitSet slots;
+
+  /** This node's replication offset when the pause began. */
+  final long startOffset;
+
   private final ClusterView known;
   private final Sender sender;
   private final DurableState durable;
@@ -30,8 +34,15 @@ final class SlotExport {
   private long deadlineMillis;
   private long epoch;
 
-  SlotExport(long importer, BitSet slots, ClusterView known, Sender sender, DurableState durable) {
+  SlotExport(
+      long importer,
+      BitSet slots,
+      long startOffset,
+      ClusterView known,
+      Sender sender,
+      DurableState durable) {
     this.importer = importer;
+    this.startOffset = startOffset;
     this.slots = (BitSet) slots.clone();
     this.known = known;
     this.sender = sender;

@@ -3,6 +3,7 @@ package dev.millrace.engine.cluster.state;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** An inclusive range of slots. */
@@ -16,6 +17,30 @@ public record SlotRange(int first, int last) {
       first = slots.nextSetBit(end);
     }
     return ranges;
+  }
+
+  /** Formats slots as one word: ranges separated by commas, or "-" for none. */
+  static String text(BitSet slots) {
+    return slots.isEmpty()
+        ? "-"
+        : of(slots).stream().map(SlotRange::toString).collect(Collectors.joining(","));
+  }
+
+  /**
+   * Parses the output of {@link #text}.
+   *
+   * @throws IllegalArgumentException if it is malformed
+   */
+  static BitSet slotsOf(String text) {
+    BitSet slots = new BitSet();
+    try {
+      for (String range : text.equals("-") ? new String[0] : text.split(",", -1)) {
+        IntStream.of(parse(range)).forEach(slots::set);
+      }
+    } catch (NodesFileException outOfRange) {
+      throw new IllegalArgumentException(outOfRange);
+    }
+    return slots;
   }
 
   /** Parses a slot or a slot range from nodes.conf. */

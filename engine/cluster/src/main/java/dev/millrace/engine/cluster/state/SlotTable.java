@@ -187,6 +187,15 @@ public final class SlotTable {
     return (BitSet) unclaimed.clone();
   }
 
+  /** The slots that no master claims. */
+  BitSet unclaimedOrFree() {
+    BitSet slots = new BitSet();
+    slots.set(0, SLOTS);
+    nodes.all().forEach(node -> slots.andNot(node.slots));
+    slots.or(unclaimed);
+    return slots;
+  }
+
   /** Whether the slot has an owner that still claims it. */
   public boolean isClaimed(int slot) {
     return owners[slot] != null && !unclaimed.get(slot);

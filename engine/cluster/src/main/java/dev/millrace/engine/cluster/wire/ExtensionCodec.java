@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +20,11 @@ import org.jspecify.annotations.Nullable;
  *   type 0 host name   1 node name   2 forgotten node: ID [40], long seconds   3 shard ID [40]
  *        4 client IPv4 address (Redis 8: secret [40])   5 client IPv6 address
  *        6 short client port   7 short client TLS port
+ *        0x4d52 Millrace's slot record
  * </pre>
+ *
+ * <p>Stock servers log a warning for an unknown type. So a node that keeps a slot record says so in
+ * the unused bytes of its shard ID, and the record is sent only to such nodes.
  */
 final class ExtensionCodec {
   private static final int HEAD_BYTES = 8;
@@ -31,6 +36,7 @@ final class ExtensionCodec {
   private static final int CLIENT_IPV6 = 5;
   private static final int CLIENT_PORT = 6;
   private static final int CLIENT_TLS_PORT = 7;
+  private static final int SLOT_RECORD = 0x4d52;
   private static final int SECRET_BYTES = 40;
   private static final byte[] ABSENT = {};
 
@@ -52,7 +58,9 @@ final class ExtensionCodec {
                     .put(bytes(id))
                     .putLong(seconds)
                     .array()));
-    add(all, SHARD_ID, bytes(extensions.shardId()));
+    int mark = extensions.slotRecord().isPresent() ? SLOT_RECORD : 0;
+    add(all, SHARD_ID, mark, bytes(extensions.shardId()));
+    add(all, SLOT_RECORD, terminated(extensions.slotRecord().orElse("")));
     add(all, CLIENT_IPV4, terminated(profile.clientIpv4()));
     add(all, CLIENT_IPV6, terminated(profile.clientIpv6()));
     add(all, CLIENT_PORT, bytes(profile.clientPort()));
@@ -61,13 +69,17 @@ final class ExtensionCodec {
   }
 
   private static void add(List<byte[]> all, int type, byte[] data) {
+    add(all, type, 0, data);
+  }
+
+  private static void add(List<byte[]> all, int type, int unused, byte[] data) {
     if (data.length > 0) {
       int length = HEAD_BYTES + Math.ceilDiv(data.length, 8) * 8;
       all.add(
           ByteBuffer.allocate(length)
               .putInt(length)
               .putShort((short) type)
-              .putShort((short) 0)
+              .putShort((short) unused)
               .put(data)
               .array());
     }
@@ -91,12 +103,14 @@ final class ExtensionCodec {
   static @Nullable Extensions decode(ByteBuffer in, boolean supported, int count) {
     Map<Integer, byte[]> byType = new HashMap<>();
     Map<String, Long> forgotten = new LinkedHashMap<>();
+    boolean keepsRecord = false;
     for (int i = 0; i < count; i++) {
       int length = in.remaining() < HEAD_BYTES ? 0 : in.getInt();
       if (length < HEAD_BYTES || length % 8 != 0 || length - Integer.BYTES > in.remaining()) {
         return null;
       }
-      int type = in.getInt() >>> Short.SIZE;
+      int type = Short.toUnsignedInt(in.getShort());
+      keepsRecord |= in.getShort() == SLOT_RECORD && type == SHARD_ID;
       byte[] data = new byte[length - HEAD_BYTES];
       in.get(data);
       if (type != FORGOTTEN) {
@@ -107,7 +121,11 @@ final class ExtensionCodec {
     }
     String shardId = id(byType.getOrDefault(SHARD_ID, ABSENT));
     boolean hasSecret = byType.getOrDefault(CLIENT_IPV4, ABSENT).length == SECRET_BYTES;
-    return new Extensions(supported, profile(byType), shardId, forgotten, hasSecret);
+    Optional<String> record =
+        keepsRecord
+            ? Optional.of(text(byType.getOrDefault(SLOT_RECORD, ABSENT)))
+            : Optional.empty();
+    return new Extensions(supported, profile(byType), shardId, forgotten, hasSecret, record);
   }
 
   private static Profile profile(Map<Integer, byte[]> byType) {

@@ -1,6 +1,7 @@
 package dev.millrace.engine.cluster.wire;
 
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The extensions after the gossip in a PING, PONG or MEET.
@@ -10,17 +11,29 @@ import java.util.Map;
  * @param shardId empty if it was not sent
  * @param forgotten the IDs of forgotten nodes, with the remaining seconds of each ban
  * @param hasSecret whether the packet carried Redis 8's internal secret; the value is not stored
+ * @param slotRecord present if the sender has voters and keeps a slot record. The text is empty
+ *     unless the sender leads its shard, and knows that the receiver keeps such a record too
  */
 public record Extensions(
     boolean supported,
     Profile profile,
     String shardId,
     Map<String, Long> forgotten,
-    boolean hasSecret) {
-  /** Creates extensions that do not include Redis 8's internal secret. */
+    boolean hasSecret,
+    Optional<String> slotRecord) {
+  /** Creates extensions with neither Redis 8's internal secret nor a slot record. */
   public Extensions(
       boolean supported, Profile profile, String shardId, Map<String, Long> forgotten) {
-    this(supported, profile, shardId, forgotten, false);
+    this(supported, profile, shardId, forgotten, false, Optional.empty());
+  }
+
+  public Extensions withSlotRecord(String text) {
+    return new Extensions(supported, profile, shardId, forgotten, hasSecret, Optional.of(text));
+  }
+
+  /** Servers newer than Redis 7.0 send no extensions after a restart, until they hear the peer. */
+  public boolean isWithheld() {
+    return shardId.isEmpty() && dialect() != Dialect.REDIS_7_0;
   }
 
   /** The extensions that Redis 7.0 sends. */
@@ -49,7 +62,12 @@ public record Extensions(
       case REDIS_7_0 -> new Extensions(supported, Profile.of(profile.hostname(), ""), "", Map.of());
       case REDIS_7_2 ->
           new Extensions(
-              supported, Profile.of(profile.hostname(), profile.humanName()), shardId, forgotten);
+              supported,
+              Profile.of(profile.hostname(), profile.humanName()),
+              shardId,
+              forgotten,
+              false,
+              slotRecord);
       case VALKEY -> this;
     };
   }

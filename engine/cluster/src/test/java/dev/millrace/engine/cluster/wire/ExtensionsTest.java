@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class ExtensionsTest {
@@ -41,7 +42,8 @@ class ExtensionsTest {
   void shouldSendRedisPeersOnlySupportedExtensions() {
     assertThat(ALL.limitedTo(Extensions.ofHostname("").dialect()))
         .isEqualTo(Extensions.ofHostname("a.example"));
-    Extensions ofRedis8 = new Extensions(true, Profile.NONE, "c".repeat(40), Map.of(), true);
+    Extensions ofRedis8 =
+        new Extensions(true, Profile.NONE, "c".repeat(40), Map.of(), true, Optional.empty());
     assertThat(ALL.limitedTo(ofRedis8.dialect()).profile())
         .isEqualTo(Profile.of("a.example", "pod-0"));
   }

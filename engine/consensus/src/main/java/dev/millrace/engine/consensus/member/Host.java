@@ -1,6 +1,7 @@
 package dev.millrace.engine.consensus.member;
 
 import dev.millrace.engine.config.ConsensusSettings.DismissSlow;
+import dev.millrace.engine.consensus.group.Group;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -85,6 +86,9 @@ public interface Host {
 
   /** Becomes a master. */
   void lead();
+
+  /** Called once the leadership has begun, before any command runs. */
+  void elected(Group group);
 
   /** Requests an ACK from the followers; returns the stream's end offset including that request. */
   long requestAcks();

@@ -429,6 +429,7 @@ public final class Member implements CommitOffset.Source {
     InSync inSync = new InSync(host, timeout, elected, peers.profiles());
     leadership = new Leadership(name, host, timeout, elected, inSync);
     enter(State.LEADING, "This node is the leader for epoch " + elected.epoch());
+    host.elected(elected);
     watch.reset();
     host.tickSoon();
     Set<String> others = new TreeSet<>(elected.members().values());

@@ -1,6 +1,7 @@
 package dev.millrace.engine.consensus.member;
 
 import dev.millrace.engine.config.ConsensusSettings.DismissSlow;
+import dev.millrace.engine.consensus.group.Group;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -91,6 +92,9 @@ class StubHost implements Host {
   public long leaderIdleNanos() {
     return silence;
   }
+
+  @Override
+  public void elected(Group group) {}
 
   @Override
   public void lead() {

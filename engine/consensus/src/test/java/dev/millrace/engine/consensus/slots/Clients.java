@@ -3,10 +3,10 @@ package dev.millrace.engine.consensus.slots;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.client.Reply;
+import dev.millrace.engine.simulation.machine.RespClient;
 import dev.millrace.engine.simulation.machine.Service;
 import dev.millrace.engine.simulation.machine.World;
 import dev.millrace.engine.simulation.scenario.Draw;
-import dev.millrace.engine.simulation.machine.RespClient;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

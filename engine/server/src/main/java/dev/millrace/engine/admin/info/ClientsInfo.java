@@ -76,7 +76,7 @@ public record ClientsInfo(
           case SHUTDOWN -> "shutdown_in_progress";
           case FAILOVER -> "failover_in_progress";
           case CLIENT_PAUSE -> "client_pause";
-          case NONE, DISK, SLOT_HANDOFF, MIGRATE -> "none";
+          case NONE, DISK, SLOT_HANDOFF, SLOT_ARRIVAL, MIGRATE -> "none";
         });
   }
 }

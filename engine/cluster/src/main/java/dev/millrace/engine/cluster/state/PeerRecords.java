@@ -1,0 +1,107 @@
+package dev.millrace.engine.cluster.state;
+
+import dev.millrace.engine.cluster.state.SlotMove.Kind;
+import dev.millrace.engine.cluster.state.SlotMove.Peer;
+import dev.millrace.engine.cluster.wire.Body;
+import dev.millrace.engine.cluster.wire.Extensions;
+import dev.millrace.engine.cluster.wire.Header;
+import dev.millrace.engine.cluster.wire.Packet;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads what other nodes say about their {@link SlotRecord}s, and keeps this leader's moves pointed
+ * at the current leader of each other shard.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class PeerRecords {
+  private final ClusterView known;
+  private final DurableState durable;
+  private final SlotRequests requests;
+  private final SlotReleases releases;
+
+  PeerRecords(
+      ClusterView known, DurableState durable, SlotRequests requests, SlotReleases releases) {
+    this.known = known;
+    this.durable = durable;
+    this.requests = requests;
+    this.releases = releases;
+  }
+
+  /** Handles a packet around {@code handler}, which applies the sender's role and claims. */
+  void received(Packet packet, Runnable handler) {
+    Header header = packet.header();
+    Node from = known.stored.isKept() ? known.nodes.find(header.sender()) : null;
+    if (from == null || from == known.self() || !(packet.body() instanceof Body.Nodes body)) {
+      handler.run();
+      return;
+    }
+    SlotRecord record = SlotRecord.parse(body.extensions().slotRecord().orElse(""));
+    note(from, header, body.extensions(), record);
+    followLeaders();
+    handler.run();
+    LeaderState leader = known.leader;
+    if (leader == null
+        || !known.self().isMaster()
+        || !known.stored.store().isWritable()
+        || !header.master().isEmpty()
+        || known.sharesGroupWith(from)) {
+      return;
+    }
+    releases.onClaim(leader, header);
+    if (record != null) {
+      List<SlotMove> ours =
+          record.moves().stream()
+              .filter(move -> move.peer().is(known.self().id(), leader.group))
+              .toList();
+      requests.onRecord(leader, from, header, ours);
+      releases.onRecord(leader, from, ours);
+    } else if (from.keeping == Node.Keeping.TABLE && known.masterOf(Peer.of(from)) == from) {
+      requests.onClaim(leader, from, header);
+    }
+  }
+
+  private static void note(
+      Node from, Header header, Extensions extensions, @Nullable SlotRecord record) {
+    if (extensions.slotRecord().isPresent()) {
+      from.keeping = Node.Keeping.RECORD;
+    } else if (!extensions.isWithheld()) {
+      from.keeping = Node.Keeping.TABLE;
+    }
+    if (record != null) {
+      from.group = record.group();
+    }
+    Announcement last = from.lastClaim;
+    if (!header.master().isEmpty()) {
+      from.lastClaim = null;
+    } else if (last == null || last.configEpoch() <= header.configEpoch()) {
+      from.lastClaim = new Announcement("", header.configEpoch(), header.slots(), null);
+    }
+  }
+
+  /** Points the open slots and the requests at the successors of the masters that they name. */
+  void followLeaders() {
+    LeaderState leader = known.leader;
+    if (leader == null) {
+      return;
+    }
+    for (int slot : known.slots.open()) {
+      follow(known.slots.migratingTo(slot), next -> known.slots.setMigrating(slot, next));
+      follow(known.slots.importingFrom(slot), next -> known.slots.setImporting(slot, next));
+    }
+    leader.negotiation.replaceAll(move -> {
+      Node master = move.kind() == Kind.ANSWERED ? null : known.masterOf(move.peer());
+      return master == null ? move : move.with(Peer.of(master));
+    });
+  }
+
+  private void follow(@Nullable Node named, Consumer<Node> change) {
+    Node next = named == null ? null : known.masterOf(Peer.of(named));
+    if (next != null && next != named) {
+      change.accept(next);
+      durable.changed();
+    }
+  }
+}
