@@ -237,12 +237,17 @@ class Cluster extends Deployment {
 
   /** Moves a slot key by key, as {@code redis-cli --cluster reshard} does. */
   final void migrateSlot(int slot, Shard shard, Runnable halfway) {
-    Server source = ownerOf(slot).master();
+    Shard owner = ownerOf(slot);
+    Server source = owner.master();
     Server target = shard.master();
     target.run("CLUSTER", "SETSLOT", slot, "IMPORTING", id(source));
     source.run("CLUSTER", "SETSLOT", slot, "MIGRATING", id(target));
     migrateKeys(slot, source, target);
     halfway.run();
+    finishMigration(slot, owner.master(), shard.master());
+  }
+
+  private void finishMigration(int slot, Server source, Server target) {
     while (!source.run("CLUSTER", "COUNTKEYSINSLOT", slot).equals("0")) {
       migrateKeys(slot, source, target);
     }

@@ -1,6 +1,7 @@
 package dev.millrace.tools.combinations;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import dev.millrace.tools.LiveServer;
 import java.io.IOException;
@@ -12,11 +13,13 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import redis.clients.jedis.util.JedisClusterCRC16;
 
 /**
  * Tests a rolling upgrade from an earlier release, and the downgrade back, while clients write.
@@ -43,7 +46,10 @@ class RollingUpgradeTest {
     "0.6.0, VOTERS",
     "0.7.0, SENTINEL",
     "0.7.0, CLUSTER",
-    "0.7.0, VOTERS"
+    "0.7.0, VOTERS",
+    "0.8.0, SENTINEL",
+    "0.8.0, CLUSTER",
+    "0.8.0, VOTERS"
   })
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void upgradeAndDowngradeShouldLoseNoAcknowledgedWrite(String version, Kind kind)
@@ -57,6 +63,91 @@ class RollingUpgradeTest {
       } catch (Exception | AssertionError e) {
         throw new AssertionError(trace + "\n" + e + site.logs(), e);
       }
+    }
+  }
+
+  /** 0.8.0 keeps no slot record, so each time that it leads, the record goes out of date. */
+  @Test
+  @Timeout(value = 15, unit = TimeUnit.MINUTES)
+  void slotsShouldMoveWithVotersAcrossAnUpgradeAndTheWayBack() throws Exception {
+    Plan plan = new Plan(0, Kind.CLUSTER_WITH_VOTERS, Set.of(Feature.ACL_USERS), List.of());
+    try (Site site = new Site(plan, new Jvm(), root);
+        LiveServer scratch =
+            new LiveServer(Files.createDirectory(root.resolve("scratch")), "--appendonly", "no")) {
+      try {
+        moveSlots(new PreviousRelease("0.8.0"), site, scratch.port());
+      } catch (Exception | AssertionError e) {
+        throw new AssertionError(trace + "\n" + e + site.logs(), e);
+      }
+    }
+  }
+
+  private void moveSlots(PreviousRelease previous, Site site, int scratchPort) throws Exception {
+    SplittableRandom random = new SplittableRandom(site.plan.seed());
+    site.install(previous);
+    Cluster cluster = (Cluster) Deployment.of(site);
+    cluster.start();
+    cluster.awaitReady();
+    try (Workload workload = new Workload(cluster, scratchPort, random.split())) {
+      Operator operator = new Operator(cluster, workload, trace, random.split());
+      workload.start();
+      int slot = JedisClusterCRC16.getSlot(Workload.TAGS.getFirst());
+      Deployment.Shard first = cluster.ownerOf(slot);
+      Deployment.Shard second = cluster.shards.get(1 - cluster.shards.indexOf(first));
+      for (Release release : List.of(site.jvm, previous)) {
+        site.install(release);
+        for (Server voter : cluster.monitors) {
+          restart(voter, cluster);
+        }
+        // Each shard changes its release while the slot is open: one as its source, one as its
+        // target. In between, the shards run different releases.
+        cluster.migrateSlot(slot, second, () -> replaceWithOpenSlot(first, cluster, workload));
+        cluster.awaitReady();
+        cluster.importSlot(slot, first, () -> {});
+        cluster.awaitReady();
+        cluster.importSlot(slot, second, () -> {});
+        cluster.awaitReady();
+        cluster.migrateSlot(slot, first, () -> {});
+        cluster.awaitReady();
+        cluster.migrateSlot(slot, second, () -> replaceWithOpenSlot(second, cluster, workload));
+        cluster.awaitReady();
+        cluster.importSlot(slot, first, () -> {});
+        cluster.awaitReady();
+      }
+      assertThat(cluster.servers()).allMatch(previous::isRunBy);
+      cluster.migrateSlot(slot, second, () -> {});
+      cluster.awaitReady();
+      site.install(site.jvm);
+      restartAll(cluster, operator, workload);
+      for (Deployment.Shard shard : cluster.shards) {
+        operator.failOver(shard);
+      }
+      assertThat(cluster.ownerOf(slot)).isEqualTo(second);
+      workload.awaitWrites();
+      workload.check(trace.secondsToRestore());
+    }
+  }
+
+  /** A cluster with an open slot is not ready, so this waits only for the shard's replication. */
+  private void replaceWithOpenSlot(Deployment.Shard shard, Cluster cluster, Workload workload) {
+    Server leader = shard.master();
+    for (Server node : List.of(shard.others(leader).getFirst(), leader)) {
+      trace.add("restart of " + node + " while a slot is open");
+      assertThatNoException()
+          .isThrownBy(() -> {
+            node.stop();
+            node.start();
+            Waits.until(
+                node + " is in sync",
+                () -> assertThat(node.run("INFO", "consensus")).contains("consensus_in_sync:1"));
+            workload.awaitWrites();
+          });
+    }
+    assertThat(shard.master()).isNotEqualTo(leader);
+    for (Deployment.Shard each : cluster.shards) {
+      Waits.until(
+          each.name() + " has the slot open",
+          () -> assertThat(each.master().run("CLUSTER", "NODES")).contains("["));
     }
   }
 

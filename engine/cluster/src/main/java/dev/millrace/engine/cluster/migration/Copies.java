@@ -120,8 +120,12 @@ public final class Copies implements AutoCloseable {
     requireWritable();
     SlotRange.of(owned).forEach(range -> keepMarkAfter(range.last()));
     List<byte[]> command = new ArrayList<>(List.of(DEL));
-    SlotRange.of(owned).forEach(range -> command.add(CopyMarks.name(range.first())));
-    commands.run(0, command);
+    owned.stream()
+        .filter(slot -> markerEntry(slot) != 0)
+        .forEach(slot -> command.add(CopyMarks.name(slot)));
+    if (command.size() > 1) {
+      commands.run(0, command);
+    }
     slots.andNot(owned);
   }
 
@@ -187,8 +191,17 @@ public final class Copies implements AutoCloseable {
   public void forget(int slot) {
     beforeForget.accept(slot);
     while (slots.get(slot)) {
-      deleteSome(slot);
+      deleteLeftovers(slot);
     }
+  }
+
+  /** Like {@link #deleteSome}, while the next slots may keep their copies. */
+  boolean deleteLeftovers(int slot) {
+    if (markerEntry(slot) != 0) {
+      requireWritable();
+      keepMarkAfter(slot);
+    }
+    return deleteSome(slot);
   }
 
   /**
@@ -220,7 +233,6 @@ public final class Copies implements AutoCloseable {
               }
             });
     if (command.size() == 1) {
-      keepMarkAfter(slot);
       command.add(mark);
     }
     commands.removeMigrated(command);

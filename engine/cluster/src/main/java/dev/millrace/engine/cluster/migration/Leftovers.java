@@ -123,7 +123,7 @@ final class Leftovers {
     }
     confirmed.andNot(moving);
     for (int slot = confirmed.length() - 1; slot >= 0; slot = confirmed.previousSetBit(slot - 1)) {
-      if (copies.has(slot) && copies.deleteSome(slot)) {
+      if (copies.has(slot) && copies.deleteLeftovers(slot)) {
         deleting = true;
         executor.execute(this::deleteSome);
         return;

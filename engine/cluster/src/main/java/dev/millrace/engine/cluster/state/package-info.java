@@ -11,6 +11,8 @@
  *       {@code NodesText} reads and writes it.
  *   <li>Slot ownership: {@code Claims}. Replication topology: {@code Roles}, {@code
  *       ReplicaMigration}.
+ *   <li>Slot ownership with voters: {@code RecordKeeper} commits the {@code SlotRecord}, {@code
+ *       RecordAdoption} applies it at an election, and {@code SlotRequests} describes a move.
  *   <li>Node addresses: {@code Addresses}, {@code Probes}.
  *   <li>Nodes that restart with old data: {@code MasterData}, {@code RestoredPeers}, {@code
  *       OwnPromotion}, {@code AbandonedSlots}.

@@ -121,7 +121,16 @@ final class Clients {
     running.clear();
   }
 
-  /** Deletes every other key of a slot, and overwrites the rest. */
+  /** Overwrites the keys of a slot through one node, as far as it lets that happen. */
+  void tryToOverwrite(int slot, Service node) {
+    for (Key key : keys.values()) {
+      if (key.slot == slot) {
+        running.add(world.spawn("client", () -> write(key, "v" + values++, node)));
+      }
+    }
+  }
+
+  /** Deletes about half of the keys of a slot, and overwrites the rest. */
   void change(int slot) {
     for (Key key : keys.values()) {
       if (key.slot == slot) {
@@ -131,12 +140,16 @@ final class Clients {
   }
 
   private boolean write(Key key, String value) {
+    return write(key, value, draw.of(cluster.nodes()));
+  }
+
+  private boolean write(Key key, String value, Service node) {
     key.written.add(value);
     String[] command =
         value.equals(ABSENT)
             ? new String[] {"GETDEL", key.name}
             : new String[] {"SET", key.name, value, "GET"};
-    Reply reply = route(draw.of(cluster.nodes()), command);
+    Reply reply = route(node, command);
     if (reply instanceof Reply.Failure(String error)) {
       if (!REFUSAL.matcher(error).matches()) {
         key.possible.add(value);

@@ -21,8 +21,14 @@ import java.util.function.Consumer;
 final class Faults {
   private static final String PAUSE_REQUEST = "HOLD\r\n$4\r\n1000";
 
+  /** A leader that stays away for longer after a crash of all nodes is not waited for. */
+  static final Duration LONG_OUTAGE = Duration.ofSeconds(1);
+
+  /** Long enough for a restarted follower to stop waiting for the others' offsets. */
+  private static final Duration ROLL_CALL = Duration.ofMillis(33L * Shards.TIMEOUT_MILLIS);
+
   /** A partition. A cut of some ports only delays their traffic, which then arrives stale. */
-  private enum Cut {
+  enum Cut {
     NONE,
     FOLLOWERS_FROM_BUS,
     LEADER_FROM_BUS,
@@ -33,7 +39,7 @@ final class Faults {
     SHARD_FROM_BUS
   }
 
-  private enum Blow {
+  enum Blow {
     NONE,
     KILL_LEADER,
     CUT_POWER_OF_LEADER,
@@ -95,8 +101,11 @@ final class Faults {
       world.trace(
           "planned for %s: %s at %s, %s at %s"
               .formatted(shard, cut, steps.get(first), blow, second));
-      triggers.add(new Trigger(steps.get(first), messages(), () -> cut(cut, shard)));
-      triggers.add(new Trigger(second, messages(), () -> strike(blow, shard)));
+      triggers.add(
+          new Trigger(
+              steps.get(first), messages(), () -> cut(cut, shard, draw.millis(300, 6_000))));
+      triggers.add(
+          new Trigger(second, messages(), () -> strike(blow, shard, draw.millis(200, 5_000))));
     }
   }
 
@@ -132,8 +141,13 @@ final class Faults {
     cluster.register.beReliable(true);
   }
 
-  private void cut(Cut cut, Shard shard) {
-    Duration time = draw.millis(300, 6_000);
+  /** Begins a cut that {@link #awaitEnd} waits for. */
+  void begin(Cut cut, Shard shard, Duration time) {
+    running.add(world.spawn("fault", () -> cut(cut, shard, time)));
+    world.sleep(Duration.ofMillis(1));
+  }
+
+  private void cut(Cut cut, Shard shard, Duration time) {
     Service leader = shard.leader();
     List<Service> all = cluster.nodes();
     List<Service> voter = List.of(cluster.voter);
@@ -162,8 +176,8 @@ final class Faults {
     holds.add(new Hold(node, peers, isBus, world.nanos() + time.toNanos()));
   }
 
-  private void strike(Blow blow, Shard shard) {
-    Duration time = draw.millis(200, 5_000);
+  /** Returns when the node has been started or thawed again, after about the given time. */
+  void strike(Blow blow, Shard shard, Duration time) {
     Service leader = shard.leader();
     Service follower = shard.followers().isEmpty() ? leader : draw.of(shard.followers());
     world.trace("+++ " + blow + " in " + shard + " for " + time);
@@ -187,8 +201,7 @@ final class Faults {
         world.sleep(Duration.ofMillis(500));
         shard.nodes().forEach(Service::kill);
         shard.nodes().stream().filter(node -> node != leader).forEach(Service::start);
-        // Long enough, at times, for a follower to stop waiting for the leader's offset.
-        world.sleep(draw.oneIn(2) ? Duration.ofMillis(35L * Shards.TIMEOUT_MILLIS) : time);
+        world.sleep(time.compareTo(LONG_OUTAGE) > 0 ? ROLL_CALL : time);
         leader.start();
       }
     }

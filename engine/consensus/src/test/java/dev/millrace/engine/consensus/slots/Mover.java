@@ -47,7 +47,7 @@ final class Mover {
         && setSlot(Step.SET_MIGRATING, source, slot, "MIGRATING", target);
   }
 
-  private boolean setSlot(Step step, Shard shard, int slot, String state, Shard other) {
+  boolean setSlot(Step step, Shard shard, int slot, String state, Shard other) {
     onStep.accept(step);
     String command = "CLUSTER SETSLOT " + slot + " " + state + " " + cluster.idOf(other.leader());
     return cluster.order(shard.leader(), command) instanceof Reply.Status;

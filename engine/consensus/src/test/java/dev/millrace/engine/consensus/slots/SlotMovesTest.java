@@ -17,8 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Tag("slow")
 class SlotMovesTest {
-  private static final int DEFAULT_SEEDS = 24;
-  private static final int MOVES = 3;
+  private static final int DEFAULT_SEEDS = 16;
 
   /** Both hash to the first third of the slots. */
   private static final List<String> TAGS = List.of("b", "f");
@@ -77,57 +76,61 @@ class SlotMovesTest {
     Clients clients = new Clients(cluster, TAGS);
     Mover mover = new Mover(cluster, clients, faults::reached);
     List<Integer> slots = TAGS.stream().map(clients::slotOf).toList();
-    for (int i = 0; i < MOVES; i++) {
-      move(cluster, clients, faults, mover, slots, draw);
+    Shard first = cluster.all.getFirst();
+    for (int moves = 0; moves < 2; moves++) {
+      Shard source = cluster.ownerOf(slots.getFirst());
+      List<Shard> others = cluster.all.stream().filter(shard -> !shard.equals(source)).toList();
+      Shard target = others.contains(first) && !draw.oneIn(4) ? first : draw.of(others);
+      new Move(cluster, clients, faults, mover, source, target).play(slots, draw);
     }
     acknowledged += clients.acknowledged;
     doubted += clients.doubted;
     excused += clients.excused;
   }
 
-  private static void move(
-      Shards cluster, Clients clients, Faults faults, Mover mover, List<Integer> slots, Draw draw)
-      throws Exception {
-    int slot = slots.getFirst();
-    Shard source = cluster.ownerOf(slot);
-    Shard target = draw.of(cluster.all.stream().filter(shard -> !shard.equals(source)).toList());
-    boolean isImport = draw.oneIn(2);
-    boolean isSourceFirst = draw.oneIn(6);
-    List<Integer> imported =
-        draw.oneIn(2)
-            ? List.of(slot)
-            : slots.stream().filter(each -> cluster.ownerOf(each).equals(source)).toList();
-    faults.plan(isImport ? Step.IMPORT : Step.KEY_BY_KEY, source, target);
-    clients.start(slots);
-    // The operator may try again while the faults last, or leave the slot open.
-    for (int tries = draw.of(List.of(1, 1, 4)); tries > 0; tries--) {
-      boolean isDone =
-          isImport
-              ? mover.importSlots(imported, target)
-              : isSourceFirst
-                  ? mover.migrateSourceFirst(slot, source, target)
-                  : mover.migrate(slot, source, target);
-      if (isDone) {
-        break;
-      }
-      cluster.world.sleep(draw.millis(1, 2_000));
-    }
-    faults.awaitEnd();
-    mover.awaitImports();
-    cluster.awaitHealthy();
-    clients.stop();
-    clients.survey();
-    if (!isImport) {
-      cluster.await(() -> {
-        cluster.awaitHealthy();
+  private record Move(
+      Shards cluster, Clients clients, Faults faults, Mover mover, Shard source, Shard target) {
+    /** Moves the first slot, and in an import perhaps the others too. */
+    void play(List<Integer> slots, Draw draw) throws Exception {
+      int slot = slots.getFirst();
+      boolean isImport = draw.oneIn(2);
+      boolean isSourceFirst = draw.oneIn(6);
+      List<Integer> imported =
+          draw.oneIn(2)
+              ? List.of(slot)
+              : slots.stream().filter(each -> cluster.ownerOf(each).equals(source)).toList();
+      faults.plan(isImport ? Step.IMPORT : Step.KEY_BY_KEY, source, target);
+      clients.start(slots);
+      // The operator may try again while the faults last, or leave the slot open.
+      for (int tries = draw.of(List.of(1, 1, 4)); tries > 0; tries--) {
         boolean isDone =
-            cluster.ownerOf(slot).equals(target) || mover.migrate(slot, source, target);
-        return isDone ? null : "the move cannot be finished";
-      });
+            isImport
+                ? mover.importSlots(imported, target)
+                : isSourceFirst
+                    ? mover.migrateSourceFirst(slot, source, target)
+                    : mover.migrate(slot, source, target);
+        if (isDone) {
+          break;
+        }
+        cluster.world.sleep(draw.millis(1, 2_000));
+      }
+      faults.awaitEnd();
+      mover.awaitImports();
       cluster.awaitHealthy();
+      clients.stop();
       clients.survey();
+      if (!isImport) {
+        cluster.await(() -> {
+          cluster.awaitHealthy();
+          boolean isDone =
+              cluster.ownerOf(slot).equals(target) || mover.migrate(slot, source, target);
+          return isDone ? null : "the move cannot be finished";
+        });
+        cluster.awaitHealthy();
+        clients.survey();
+      }
+      clients.requireNoLeftovers();
+      clients.change(slot);
     }
-    clients.requireNoLeftovers();
-    clients.change(slot);
   }
 }

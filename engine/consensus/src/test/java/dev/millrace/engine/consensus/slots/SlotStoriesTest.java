@@ -1,0 +1,272 @@
+package dev.millrace.engine.consensus.slots;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.consensus.slots.Faults.Blow;
+import dev.millrace.engine.consensus.slots.Faults.Cut;
+import dev.millrace.engine.simulation.machine.Service;
+import dev.millrace.engine.simulation.machine.World;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Chosen orders of events in a slot move, in the simulation of {@link SlotMovesTest}. */
+@Tag("slow")
+class SlotStoriesTest {
+  private static final Duration OUTAGE = Duration.ofSeconds(3);
+
+  private interface Script {
+    void play(Story story) throws Exception;
+  }
+
+  /** Plays a script, and then requires that every key is there, without an operator's help. */
+  private static void play(Script script) {
+    World.run(
+        Long.getLong("millrace.seed", 1),
+        world -> {
+          Story story = new Story(world);
+          script.play(story);
+          story.settle();
+        });
+  }
+
+  @Test
+  void aDeposedLeaderThatWakesShouldNotTakeItsShardBack() {
+    play(story -> {
+      story.moveHalf();
+      story.faults.strike(Blow.FREEZE_LEADER_AND_DELAY_VOTERS, story.source, OUTAGE);
+    });
+  }
+
+  @Test
+  void l5_aClientShouldNotBeSentToTheTargetBeforeTheKeysRemovalHasCommitted() {
+    play(story -> {
+      story.open();
+      story.faults.begin(Cut.LEADER_FROM_FOLLOWERS_AND_VOTERS, story.source, OUTAGE);
+      var _ =
+          story.world.spawn(
+              "MIGRATE",
+              () ->
+                  story
+                      .source
+                      .leader()
+                      .call(
+                          ("MIGRATE "
+                                  + story.target.leader().host.address()
+                                  + " 6379  0 500 KEYS {b}0 {b}1")
+                              .split(" ", -1)));
+      story.world.sleep(Duration.ofMillis(100));
+      story.clients.tryToOverwrite(story.slot, story.source.leader());
+      story.world.sleep(Duration.ofMillis(100));
+      story.faults.strike(Blow.KILL_LEADER, story.source, OUTAGE);
+    });
+  }
+
+  @Test
+  void l5_aSuccessorThatHasNotHeardOfAMoveShouldNotTakeTheSlotBack() {
+    play(story -> {
+      story.faults.begin(Cut.FOLLOWERS_FROM_BUS, story.source, OUTAGE);
+      assertThat(story.mover.migrate(story.slot, story.source, story.target)).isTrue();
+      story.faults.strike(Blow.KILL_LEADER, story.source, OUTAGE);
+    });
+  }
+
+  @Test
+  void aSlotShouldBeServedIfItsTargetIsDeposedWhileItIsAssigned() {
+    play(story -> {
+      story.moveAllKeys();
+      story.faults.begin(Cut.FOLLOWERS_FROM_BUS, story.target, OUTAGE);
+      story.faults.begin(Cut.LEADER_FROM_FOLLOWERS_AND_VOTERS, story.target, OUTAGE);
+      boolean _ = story.assignOn(story.target) && story.assignOn(story.source);
+    });
+  }
+
+  @Test
+  void l5_keysThatAreDeletedAfterAnImportShouldNotReturnWithTheSlot() {
+    play(story -> {
+      story.faults.begin(Cut.LEADER_FROM_BUS, story.source, OUTAGE);
+      var _ =
+          story.world.spawn(
+              "import", () -> story.mover.importSlots(List.of(story.slot), story.target));
+      story.world.sleep(Duration.ofMillis(600));
+      story.faults.strike(Blow.KILL_LEADER, story.source, OUTAGE);
+      story.settle();
+      assertThat(story.cluster.ownerOf(story.slot)).isEqualTo(story.target);
+      story.clients.change(story.slot);
+      assertThat(story.mover.migrate(story.slot, story.target, story.source)).isTrue();
+    });
+  }
+
+  @Test
+  void aFollowerShouldKnowTheOpenSlotsAfterARewriteAndARestart() {
+    play(story -> {
+      story.moveHalf();
+      story.faults.strike(Blow.REWRITE_AND_CRASH_ALL, story.source, OUTAGE);
+    });
+  }
+
+  @Test
+  void aForcedTakeoverShouldKeepTheOpenSlots() {
+    play(story -> {
+      story.moveHalf();
+      Service leader = story.source.leader();
+      Service follower = story.source.followers().getFirst();
+      story.cluster.require(follower, "BGREWRITEAOF");
+      story.world.sleep(Duration.ofSeconds(1));
+      story.source.nodes().forEach(Service::kill);
+      follower.start();
+      story.world.sleep(Duration.ofSeconds(2));
+      story.cluster.order(follower, "MILLRACE CONSENSUS TAKEOVER FORCE");
+      story.world.await("the takeover", OUTAGE, () -> story.source.leader() == follower);
+      leader.start();
+      story.settle();
+      assertThat(story.mover.migrate(story.slot, story.source, story.target)).isTrue();
+    });
+  }
+
+  @Test
+  void l5_aSourceThatStillHasKeysShouldRefuseToReleaseTheSlot() {
+    play(story -> {
+      story.moveHalf();
+      Service target = story.target.leader();
+      String command = "CLUSTER SETSLOT " + story.slot + " NODE " + story.cluster.idOf(target);
+      assertThat(story.cluster.order(target, command))
+          .asString()
+          .contains("ERR The source has not released hash slot " + story.slot);
+    });
+  }
+
+  @Test
+  void aSlotThatIsAssignedOnOnlyOneSideShouldMove() {
+    for (boolean isOnSource : List.of(true, false)) {
+      play(story -> {
+        story.moveAllKeys();
+        assertThat(story.assignOn(isOnSource ? story.source : story.target)).isTrue();
+        story.settle();
+        assertThat(story.cluster.ownerOf(story.slot)).isEqualTo(story.target);
+      });
+    }
+  }
+
+  @Test
+  void aMoveShouldNotNeedTheVoters() {
+    play(story -> {
+      story.cluster.voter.freeze();
+      assertThat(story.mover.migrate(story.slot, story.source, story.target)).isTrue();
+      assertThat(story.mover.importSlots(List.of(story.slot), story.source)).isTrue();
+      story.cluster.voter.thaw();
+    });
+  }
+
+  @Test
+  void l5_aSlotThatAMasterWithoutVotersHasTakenShouldStayThereAfterAFailover() {
+    play(story -> {
+      assertThat(story.mover.importSlots(List.of(story.slot), story.plain)).isTrue();
+      story.settle();
+      story.clients.change(story.slot);
+      assertThat(story.mover.migrate(story.slot, story.plain, story.source)).isTrue();
+      story.settle();
+      story.moveAllKeys(story.plain);
+      // The source's leader never hears the claim, so its record stays out of date.
+      story.faults.begin(Cut.LEADER_FROM_BUS, story.source, OUTAGE);
+      story.mover.setSlot(Step.ASSIGN_FIRST, story.plain, story.slot, "NODE", story.plain);
+      story.faults.strike(Blow.KILL_LEADER, story.source, OUTAGE);
+      story.settle();
+      assertThat(story.cluster.ownerOf(story.slot)).isEqualTo(story.plain);
+    });
+  }
+
+  @Test
+  void l5_aSlotShouldReturnFromTheMiddleOfLeftoversThatAreNotDeletedYet() {
+    play(story -> {
+      List<Integer> range = List.of(story.slot - 1, story.slot, story.slot + 1);
+      // The source deletes nothing until the target's follower has heard of the move.
+      story.faults.begin(Cut.FOLLOWERS_FROM_BUS, story.target, Duration.ofSeconds(8));
+      assertThat(story.mover.importSlots(range, story.target)).isTrue();
+      assertThat(story.mover.open(story.slot, story.target, story.source)).isTrue();
+      assertThat(story.mover.moveKeys(story.slot, story.target, story.source, 2)).isTrue();
+      story.faults.strike(Blow.KILL_LEADER, story.source, OUTAGE);
+      story.world.sleep(Duration.ofSeconds(8));
+    });
+  }
+
+  @Test
+  void aShardThatIsResetShouldNotGetItsSlotsBackFromItsRecord() {
+    World.run(
+        1,
+        world -> {
+          Shards cluster = new Shards(world, 1_000);
+          Shard shard = cluster.add("a", 2);
+          Faults faults = new Faults(cluster);
+          cluster.create(1);
+          cluster.require(shard.leader(), "CLUSTER RESET");
+          Service leader = shard.leader();
+          shard.followers().forEach(Service::kill);
+          world.sleep(OUTAGE);
+          faults.strike(Blow.KILL_LEADER, shard, Duration.ofMillis(100));
+          world.await(
+              "the election",
+              OUTAGE,
+              () -> Shards.text(leader, "INFO consensus").contains("state:leading"));
+          assertThat(Shards.text(leader, "CLUSTER INFO")).contains("cluster_slots_assigned:0");
+          cluster.require(leader, "CLUSTER ADDSLOTSRANGE 0 16383");
+        });
+  }
+
+  /** Two shards of two nodes with voters, a master without voters, and a slot with keys. */
+  private static final class Story {
+    final World world;
+    final Shards cluster;
+    final Shard source;
+    final Shard target;
+    final Shard plain;
+    final Faults faults;
+    final Clients clients;
+    final Mover mover;
+    final int slot;
+
+    Story(World world) throws Exception {
+      this.world = world;
+      cluster = new Shards(world, 3_000);
+      source = cluster.add("source", 2);
+      target = cluster.add("target", 2);
+      plain = cluster.addPlain("plain");
+      faults = new Faults(cluster);
+      cluster.create(3);
+      clients = new Clients(cluster, List.of("b"));
+      mover = new Mover(cluster, clients, _ -> {});
+      slot = clients.slotOf("b");
+    }
+
+    void open() {
+      assertThat(mover.open(slot, source, target)).isTrue();
+    }
+
+    void moveHalf() {
+      open();
+      assertThat(mover.moveKeys(slot, source, target, 2)).isTrue();
+    }
+
+    void moveAllKeys() {
+      moveAllKeys(target);
+    }
+
+    void moveAllKeys(Shard to) {
+      assertThat(mover.open(slot, source, to)).isTrue();
+      assertThat(mover.moveKeys(slot, source, to, Integer.MAX_VALUE)).isTrue();
+    }
+
+    boolean assignOn(Shard shard) {
+      return mover.setSlot(Step.ASSIGN_FIRST, shard, slot, "NODE", target);
+    }
+
+    void settle() throws Exception {
+      faults.awaitEnd();
+      mover.awaitImports();
+      cluster.awaitHealthy();
+      clients.stop();
+      clients.survey();
+    }
+  }
+}
