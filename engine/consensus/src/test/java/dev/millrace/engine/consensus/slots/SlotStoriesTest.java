@@ -66,6 +66,9 @@ class SlotStoriesTest {
   @Test
   void l5_aSuccessorThatHasNotHeardOfAMoveShouldNotTakeTheSlotBack() {
     play(story -> {
+      // The move then takes no new epoch, so that of the successor is the greatest.
+      story.cluster.require(story.target.leader(), "CLUSTER BUMPEPOCH");
+      story.world.sleep(OUTAGE);
       story.faults.begin(Cut.FOLLOWERS_FROM_BUS, story.source, OUTAGE);
       assertThat(story.mover.migrate(story.slot, story.source, story.target)).isTrue();
       story.faults.strike(Blow.KILL_LEADER, story.source, OUTAGE);
