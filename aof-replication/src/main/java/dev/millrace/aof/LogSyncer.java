@@ -66,6 +66,9 @@ final class LogSyncer {
     /** The offset to fsync up to; always a command or transaction boundary. */
     long fsyncUpTo;
 
+    /** The offset to fsync up to without reporting it as durable; it may be inside a command. */
+    long flushUpTo;
+
     boolean stop;
   }
 
@@ -111,6 +114,11 @@ final class LogSyncer {
   synchronized void fsync(DurableListener waiting) {
     fsync();
     requests.waiting.add(waiting);
+  }
+
+  /** Requests an fsync up to the written offset that does not advance the durable offset. */
+  synchronized void flush() {
+    requests.flushUpTo = log.writtenOffset();
   }
 
   /** Queues a record to be appended to the ledger. */
@@ -197,8 +205,9 @@ final class LogSyncer {
         steps.add(() -> publish(endOfSegment));
       }
     }
-    if (end > start) {
-      steps.add(() -> fsync(last, end));
+    long flushEnd = Math.max(end, cycle.flushUpTo);
+    if (flushEnd > start) {
+      steps.add(() -> fsync(last, flushEnd));
     }
     if (rolled) {
       steps.add(log.store()::syncDirectory);

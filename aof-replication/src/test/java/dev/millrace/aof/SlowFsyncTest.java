@@ -107,6 +107,20 @@ class SlowFsyncTest {
   }
 
   @Test
+  void shouldFsyncALongWriteInPiecesButReportItDurableOnlyAsAWhole() throws Exception {
+    control(StreamEvent.Kind.CONFIGURE, LogFixture.OPTIONS.withFsync(FsyncPolicy.ALWAYS));
+    List<Long> writtenAtFsyncs = new ArrayList<>();
+    store.syncFails =
+        name -> name.startsWith("stream-") && !writtenAtFsyncs.add(log.writtenOffset());
+    long piece = Journal.FSYNC_PIECE_BYTES;
+
+    append(stream.add(TestStream.command("SET", "k", "v".repeat(2 * Journal.FSYNC_PIECE_BYTES))));
+
+    assertThat(writtenAtFsyncs).containsExactly(piece, 2 * piece, stream.end());
+    assertThat(durable).containsExactly(stream.end());
+  }
+
+  @Test
   void shouldPollLessOftenOnceEverythingIsDurable() throws Exception {
     append(stream.add(TestStream.select(0)));
     assertThat(journal.idleNanos()).as("before the fsync").isLessThan(SECOND_NANOS / 10);

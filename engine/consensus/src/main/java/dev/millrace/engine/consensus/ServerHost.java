@@ -1,5 +1,6 @@
 package dev.millrace.engine.consensus;
 
+import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.OffExecutor;
@@ -325,6 +326,18 @@ final class ServerHost implements Host {
   @Override
   public long durable() {
     return server.replication().durableOffset();
+  }
+
+  @Override
+  public long written() {
+    SegmentedLog log = server.replication().log().log();
+    return log == null ? -1 : log.writtenOffset();
+  }
+
+  @Override
+  public long received() {
+    LinkStatus link = server.role().link();
+    return link != null && link.isConnected() ? link.receivedOffset() : -1;
   }
 
   @Override

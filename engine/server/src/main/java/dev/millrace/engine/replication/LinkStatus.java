@@ -38,6 +38,9 @@ public interface LinkStatus {
    */
   long lastReceivedNanos();
 
+  /** The offset up to which the replication stream has arrived, perhaps inside a command. */
+  long receivedOffset();
+
   /**
    * Returns the auxiliary fields of the RDB from the latest full sync. Returns null if there has
    * been no full sync since the last call.

@@ -2,7 +2,7 @@ package dev.millrace.engine.consensus.member;
 
 import java.util.concurrent.TimeUnit;
 
-/** Detects a disk that cannot be written: it is full, it has failed, or an fsync hangs. */
+/** Detects a disk that cannot be written: it is full, it has failed, or it makes no progress. */
 class DiskWatch {
   /**
    * At most this much of the time between two disk checks counts as an fsync stall. A longer gap
@@ -14,6 +14,7 @@ class DiskWatch {
   private final long limitNanos;
   private long checkedAt;
   private long durable;
+  private long written;
   private long stalledNanos;
 
   /** Creates a detector that tolerates an fsync of up to {@code limitNanos}. */
@@ -23,9 +24,13 @@ class DiskWatch {
   }
 
   void check(long now) {
-    long before = durable;
+    long durableBefore = durable;
+    long writtenBefore = written;
     durable = host.durable();
-    boolean isStalled = durable >= 0 && durable == before && durable < host.end();
+    written = host.written();
+    // The journal writes nothing during an fsync, so new bytes cannot hide one that hangs.
+    boolean hasMoved = durable != durableBefore || written != writtenBefore;
+    boolean isStalled = durable >= 0 && !hasMoved && durable < host.end();
     stalledNanos = isStalled ? stalledNanos + Math.min(now - checkedAt, GAP_MAX_NANOS) : 0;
     checkedAt = now;
   }

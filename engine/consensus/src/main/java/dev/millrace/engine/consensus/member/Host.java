@@ -27,6 +27,14 @@ public interface Host {
    */
   long durable();
 
+  /**
+   * The offset up to which the AOF is written. Unlike {@link #durable}, it moves within a value.
+   */
+  long written();
+
+  /** The offset up to which the leader's stream has arrived; -1 while the link is not up. */
+  long received();
+
   /** The replication ID that was in effect when the newest bytes of the stream were written. */
   String replicationId();
 

@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * if it were down.
  *
  * <p>A slow ({@link FollowerPace}) or busy follower is removed only if the remaining nodes are a
- * majority and satisfy {@code min-replicas-to-write}.
+ * majority and satisfy {@code min-replicas-to-write}. One that is making progress with a large
+ * write ({@link ProgressWatch}) may be slow, but is not silent. Progress renews no lease.
  */
 final class InSync {
   /** The commit offset value meaning that no write may be acknowledged. */
@@ -61,10 +62,13 @@ final class InSync {
     String address;
 
     /**
-     * When this follower's latest lease to the leader began. The initial value is the time when the
-     * leader started waiting for this follower's ACKs.
+     * When this follower's silence began: at the start of its latest lease, or at its latest
+     * progress. The initial value is the time when the leader started waiting for its ACKs.
      */
     long since;
+
+    /** The follower's fsynced offset at the last refresh. */
+    long durable;
 
     @Nullable Follower follower;
 
@@ -300,6 +304,15 @@ final class InSync {
     }
   }
 
+  /** Records that a follower is getting on with the writes behind which its ACK request waits. */
+  void markProgress(String node, long now) {
+    Peer peer = find(node);
+    if (peer != null) {
+      // Dated back like an ACK request, so that a stall is noticed no later than at other times.
+      peer.since = Math.max(peer.since, now - lease(peer.follower) / RENEWALS_PER_LEASE);
+    }
+  }
+
   /** Extends the peers' deadlines by the time that this node was too busy to exchange ACKs. */
   void wasBusy(long nanos, long now) {
     for (Peer peer : peers) {
@@ -362,6 +375,11 @@ final class InSync {
       Follower follower = peer.follower;
       if (follower != null) {
         peer.since = Math.max(peer.since, leaseStart(follower));
+        long durable = follower.durable();
+        if (durable > peer.durable && ProgressWatch.isLarge(host.end() - durable)) {
+          markProgress(peer.node, now);
+        }
+        peer.durable = durable;
         peer.inShardAt = host.isInShard(follower) ? now : peer.inShardAt;
       }
     }

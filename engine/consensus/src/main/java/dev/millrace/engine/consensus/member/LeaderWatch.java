@@ -10,6 +10,7 @@ final class LeaderWatch {
   private final Affiliation self;
   private final Host host;
   private final long timeout;
+  private final ProgressWatch progress;
 
   /** The leader's address; empty if the replication link must be reopened. */
   private String address = "";
@@ -22,7 +23,7 @@ final class LeaderWatch {
   /** When the leader became unreachable; -1 while it is reachable. */
   private long lostSince = -1;
 
-  /** Until this time, the leader's silence is tolerated because it has reported a long command. */
+  /** Until this time, the leader's silence is tolerated because either node is busy. */
   private long busyUntil;
 
   /** Until this time, the link may still be in its handshake; 0 if no handshake was accepted. */
@@ -32,6 +33,7 @@ final class LeaderWatch {
     this.self = self;
     this.host = host;
     this.timeout = timeout;
+    progress = new ProgressWatch(host);
   }
 
   String address() {
@@ -116,6 +118,21 @@ final class LeaderWatch {
    */
   void markBusy() {
     busyUntil = host.nanos() + timeout;
+  }
+
+  /** Tells the leader if this node is getting on with a large write; returns whether it is. */
+  boolean reportProgress(Group known, long now) {
+    ProgressWatch.Step step = progress.check(now);
+    if (step == ProgressWatch.Step.NONE || !known.has(self.node())) {
+      return false;
+    }
+    if (step == ProgressWatch.Step.WRITING && host.received() > host.end()) {
+      // The link is not read while commands wait for the disk, which is not the leader's silence.
+      markBusy();
+    }
+    host.send(
+        known.leader().address(), new Message.Progress(known.id(), epoch, self.node()), _ -> {});
+    return true;
   }
 
   /**

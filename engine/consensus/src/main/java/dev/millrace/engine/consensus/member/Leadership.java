@@ -278,6 +278,10 @@ final class Leadership {
       case Message.Join join ->
           host.contains(join.replicationId(), join.offset()) ? Verdict.OK : Verdict.UNRELATED;
       case Message.Reads reads -> confirm(reads);
+      case Message.Progress progress -> {
+        inSync.markProgress(progress.node(), host.nanos());
+        yield Verdict.OK;
+      }
       case Message.Notice notice when notice.kind() == Message.Kind.BUSY -> {
         inSync.markBusy(notice.node(), host.nanos());
         yield Verdict.OK;

@@ -536,10 +536,13 @@ public final class Member implements CommitOffset.Source {
 
   /** Monitors the leader, and becomes a candidate if the leader stays unreachable. */
   private void watch(long now) {
+    Group known = group;
+    if (known != null && watch.reportProgress(known, now)) {
+      reads.extendDeadline();
+    }
     if (watch.check(now)) {
       pollSoon();
     }
-    Group known = group;
     if (known == null) {
       return;
     }

@@ -102,6 +102,19 @@ public sealed interface Message {
     }
   }
 
+  /**
+   * Tells the leader that the sender is getting on with a large write; see {@link ProgressWatch}.
+   * An earlier release ignores the last token, and so reads a {@link Kind#BUSY} notice.
+   */
+  record Progress(String groupId, long epoch, String node) implements Message {
+    private static final String MARK = "progress";
+
+    @Override
+    public String text() {
+      return line(Kind.BUSY, groupId, epoch, node, MARK);
+    }
+  }
+
   /** The type of a {@link Notice}. The names are sent over the network. */
   enum Kind {
     /** Asks the leader to hand leadership over to the sender. */
@@ -151,7 +164,12 @@ public sealed interface Message {
                 Long.parseLong(tokens[6]),
                 tokens[7]);
         case "join" -> new Join(tokens[1], epoch, tokens[3], Long.parseLong(tokens[4]));
-        default -> new Notice(Kind.valueOf(tokens[0]), tokens[1], epoch, tokens[3]);
+        default -> {
+          Kind kind = Kind.valueOf(tokens[0]);
+          yield kind == Kind.BUSY && tokens.length > 4 && tokens[4].equals(Progress.MARK)
+              ? new Progress(tokens[1], epoch, tokens[3])
+              : new Notice(kind, tokens[1], epoch, tokens[3]);
+        }
       };
     } catch (IllegalArgumentException | IndexOutOfBoundsException malformed) {
       return null;

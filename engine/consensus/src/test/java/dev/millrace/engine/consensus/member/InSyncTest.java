@@ -57,6 +57,30 @@ class InSyncTest {
   }
 
   @Test
+  void progressShouldKeepAFollowerButRenewNoLease() {
+    admitB();
+    host.advance(3000);
+    inSync.markProgress("b", host.nanos);
+    assertThat(inSync.hasLostPeer(host.nanos)).isFalse();
+    assertThat(inSync.isQuorumLost(host.nanos)).isFalse();
+    assertThat(inSync.committed(host.nanos)).isEqualTo(InSync.NOTHING);
+  }
+
+  @Test
+  void acksShouldCountAsProgressOnlyWhileMuchIsLeft() {
+    admitB();
+    host.end = 1 << 20;
+    host.advance(3000);
+    acknowledge(1000);
+    inSync.refresh(host.followers, host.nanos);
+    assertThat(inSync.hasLostPeer(host.nanos)).isFalse();
+    host.advance(3000);
+    acknowledge(host.end - 1000);
+    inSync.refresh(host.followers, host.nanos);
+    assertThat(inSync.hasLostPeer(host.nanos)).isTrue();
+  }
+
+  @Test
   void commitsShouldWaitForJoiningAndLeavingFollowers() {
     host.followers.add(b);
     requestAck();

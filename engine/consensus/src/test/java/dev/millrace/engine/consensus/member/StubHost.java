@@ -14,6 +14,8 @@ class StubHost implements Host {
   long nanos;
   long end;
   long durable;
+  long written;
+  long received = -1;
   boolean hasData;
   boolean isComplete = true;
   boolean isDiskLost;
@@ -48,6 +50,16 @@ class StubHost implements Host {
   @Override
   public long durable() {
     return durable;
+  }
+
+  @Override
+  public long written() {
+    return written;
+  }
+
+  @Override
+  public long received() {
+    return received;
   }
 
   @Override

@@ -157,8 +157,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   // Link thread only.
   private boolean needsFullSync;
 
-  // Where the master's stream begins on this connection. Link thread only.
-  private long streamOffset;
+  // How far the master's stream has arrived on this connection. Written by the link thread only.
+  private volatile long streamOffset;
 
   /** Creates an unconnected link; call {@link #start} to connect. */
   public MasterLink(
@@ -254,6 +254,11 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   @Override
   public long lastReceivedNanos() {
     return hasReceivedData ? lastIoNanos : 0;
+  }
+
+  @Override
+  public long receivedOffset() {
+    return streamOffset;
   }
 
   /** Records a completed full sync and its auxiliary RDB fields. */
@@ -545,12 +550,15 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   /** Passes on the replication stream until the input ends or the link is closed. */
   private void receive(StreamSink sink, StreamAhead.Source from)
       throws IOException, InterruptedException {
+    long offset = streamOffset;
     while (!closed) {
       int length = from.read(chunk, 0, chunk.length);
       if (length < 0) {
         return;
       }
       recordActivity();
+      offset += length;
+      streamOffset = offset;
       sink.write(chunk, length);
     }
   }

@@ -1,0 +1,61 @@
+package dev.millrace.engine.consensus.member;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Detects that this follower is getting on with a large write, of which its ACKs show nothing until
+ * all of it is fsynced. The leader's ACK requests wait behind that write, so without a {@link
+ * Message.Progress} the leader would take this follower for dead.
+ *
+ * <p>Only the oldest unconfirmed bytes count. Bytes that arrive while the disk has work to do say
+ * nothing about that disk, and must not hide its stall.
+ */
+final class ProgressWatch {
+  /**
+   * Far more than the leader's own requests add up to. A follower that is late with less than this
+   * would never hold a lease again, so it has to be dismissed.
+   */
+  private static final long LARGE_BYTES = 64 << 10;
+
+  /** Less than the interval of the regular ticks, each of which is to take a sample. */
+  private static final long SAMPLE_NANOS = TimeUnit.MILLISECONDS.toNanos(80);
+
+  /** What has moved since the last sample. */
+  enum Step {
+    NONE,
+    RECEIVING,
+    WRITING
+  }
+
+  private record Sample(long nanos, long received, long written, long durable) {}
+
+  private final Host host;
+  private Sample last = new Sample(0, -1, -1, -1);
+
+  ProgressWatch(Host host) {
+    this.host = host;
+  }
+
+  /** Whether this many unconfirmed bytes explain why a follower has not renewed its lease. */
+  static boolean isLarge(long bytes) {
+    return bytes >= LARGE_BYTES;
+  }
+
+  Step check(long now) {
+    Sample before = last;
+    if (now - before.nanos < SAMPLE_NANOS) {
+      return Step.NONE;
+    }
+    last = new Sample(now, host.received(), host.written(), host.durable());
+    // The leader learns of a new fsynced offset from the ACK.
+    if (last.durable < 0
+        || last.durable != before.durable
+        || !isLarge(last.received - last.durable)) {
+      return Step.NONE;
+    }
+    if (last.durable < host.end()) {
+      return last.written > before.written ? Step.WRITING : Step.NONE;
+    }
+    return last.received > before.received ? Step.RECEIVING : Step.NONE;
+  }
+}
