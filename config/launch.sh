@@ -7,14 +7,27 @@
 # glibc would create eight malloc arenas per core of the host, and each keeps what the JIT compiler has freed.
 export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-2}"
 
+# set_voter_class_path LIB: jars that only voters need have their own directory, because a JVM indexes every jar on its class
+# path. Each is named, because an AOT cache fits one order, and the JVM expands a wildcard in the order of the file system.
+set_voter_class_path() {
+  voter_class_path=$1/millrace.jar
+  for jar in "$1"/voter/*.jar; do voter_class_path=$voter_class_path:$jar; done
+}
+
+# is_voter COMMAND …: `server … --voter` also starts a voter.
+is_voter() {
+  last=
+  for last in "$@"; do :; done
+  [ "${1:-}" = voter ] || [ "$last" = --voter ]
+}
+
 # launch COMMAND …: replaces the shell with that Millrace command.
 #   $java   the java executable           $flags  the directory of the *.flags files
 #   $lib    the directory of the jar      $cache  the server's AOT cache, used if it exists
+#   $voter_cache  the voters' AOT cache; without it they use the server's
 launch() {
   command=${1:-}
-  for last in "$@"; do :; done
-  # `server … --voter` also starts a voter.
-  [ "${last:-}" != --voter ] || command=voter
+  ! is_voter "$@" || command=voter
   case $command in
     server | sentinel | voter)
       shift
@@ -24,10 +37,11 @@ launch() {
           -cp "$lib/*" dev.millrace.engine.server.MillraceServer "$@"
         [ ! -t 1 ] || set -- -Dmillrace.terminal=true "$@"
       elif [ "$command" = voter ]; then
-        # Jars that only voters need have their own directory, because a JVM indexes every jar on its class path.
+        set_voter_class_path "$lib"
+        [ ! -e "$voter_cache" ] || cache=$voter_cache
         # shellcheck disable=SC2086
-        set -- -Xms16m -Xmx128m ${MILLRACE_JAVA_OPTS:-} \
-          -cp "$lib/*:$lib/voter/*" dev.millrace.engine.server.MillraceServer "$@" --voter
+        set -- "@$flags/voter.flags" ${MILLRACE_JAVA_OPTS:-} \
+          -cp "$voter_class_path" dev.millrace.engine.server.MillraceServer "$@" --voter
       else
         # A Sentinel holds no data, and often shares a small machine with a server.
         # shellcheck disable=SC2086

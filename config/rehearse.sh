@@ -1,4 +1,4 @@
-# The training run that creates the AOT cache. Sourced by ./millrace and tools/packages/build.
+# The training runs that create the AOT caches. Sourced by ./millrace, train-voter and tools/packages/build.
 
 # Encodes one command per line as RESP.
 encode() {
@@ -64,10 +64,11 @@ accepts_a_write() {
   read -r -t "$patience_seconds" reply <&3 && [ "$reply" = $'+OK\r' ]
 }
 
-# Prints a TCP port that no socket has, below those that the kernel gives to outgoing connections.
+# Prints a TCP port that no socket has, below those that the kernel gives to outgoing connections. The same
+# holds for port + 10000, a voter's Raft port.
 unused_port() {
-  local port=$((20000 + RANDOM % 12000))
-  while grep -qs ":$(printf %04X "$port") " /proc/net/tcp /proc/net/tcp6; do port=$((port + 1)); done
+  local port=$((18000 + RANDOM % 4000))
+  while grep -qsE ":($(printf '%04X|%04X' "$port" $((port + 10000)))) " /proc/net/tcp /proc/net/tcp6; do port=$((port + 1)); done
   echo "$port"
 }
 
@@ -98,24 +99,74 @@ run_server() (
   wait "$stopped" || fail
 )
 
-# make_cache LINES JAVA FLAGS LIB CACHE: runs a server once under load, so that the JVM writes the classes it
-# has loaded and linked to the AOT cache. Later starts take a third of the time, and the first snapshot, the
-# first replica and the first resync from disk find their classes ready. Method profiles
-# are left out, because they would keep the JIT compiler busy during startup. So is machine code, which
-# would crash on a processor that has fewer instructions than this one.
+# keep_cache CACHE TRAIN TRY JVM …: calls `TRAIN JVM …` with the options that make the JVM write the classes it has
+# loaded and linked to an AOT cache. Method profiles are left out, because they would keep the JIT compiler busy during
+# startup. So is machine code, which would crash on a processor that has fewer instructions than this one.
 #
 # The JVM also writes a cache if the run is cut short, and such a cache can crash every later start. So CACHE appears
-# only after a complete run and a trial start. Otherwise this fails; a server needs no cache.
-make_cache() {
-  local training_lines=$1 draft=$5.draft status=0
-  local jvm=("$2" "@$3/jvm.flags" "@$3/program.flags" "@$3/server.flags" "-XX:ErrorFile=$draft.crash")
-  local program=(-cp "$4/*" dev.millrace.engine.server.MillraceServer)
-  train() { rehearse "$training_lines" "$@"; }
-  rm -f "$5" "$draft"*
-  run_server train "${jvm[@]}" "-XX:AOTCacheOutput=$draft" -XX:+UnlockDiagnosticVMOptions \
-    -XX:-AOTRecordTraining -XX:-AOTAdapterCaching -XX:-AOTStubCaching "${program[@]}" --repl-backlog-size 16kb &&
-    run_server accepts_a_write "${jvm[@]}" "-XX:AOTCache=$draft" -XX:AOTMode=on "${program[@]}" &&
-    sync "$draft" && mv "$draft" "$5" || status=1
+# only after a complete run and a trial start by `TRY JVM …`. Otherwise this fails; no program needs a cache.
+keep_cache() {
+  local draft=$1.draft status=0
+  local jvm=("${@:4}" "-XX:ErrorFile=$draft.crash")
+  rm -f "$1" "$draft"*
+  "$2" "${jvm[@]}" "-XX:AOTCacheOutput=$draft" -XX:+UnlockDiagnosticVMOptions \
+    -XX:-AOTRecordTraining -XX:-AOTAdapterCaching -XX:-AOTStubCaching &&
+    "$3" "${jvm[@]}" "-XX:AOTCache=$draft" -XX:AOTMode=on &&
+    sync "$draft" && mv "$draft" "$1" || status=1
   rm -f "$draft"*
   return "$status"
 }
+
+# make_cache LINES JAVA FLAGS LIB CACHE: runs a server once under load. Later starts take a third of the time, and the
+# first snapshot, the first replica and the first resync from disk find their classes ready.
+make_cache() {
+  local training_lines=$1 program=(-cp "$4/*" dev.millrace.engine.server.MillraceServer)
+  load() { rehearse "$training_lines" "$@"; }
+  train() { run_server load "$@" "${program[@]}" --repl-backlog-size 16kb; }
+  try() { run_server accepts_a_write "$@" "${program[@]}"; }
+  keep_cache "$5" train try "$2" "@$3/jvm.flags" "@$3/program.flags" "@$3/server.flags"
+}
+
+# succeeds PORT COMMAND: repeats a command until the reply is not an error. Fails at once if no retry can help.
+succeeds() {
+  local reply deadline=$((SECONDS + patience_seconds))
+  while [ "$SECONDS" -lt "$deadline" ]; do
+    exec 3<>"/dev/tcp/127.0.0.1/$1" || return 1
+    printf '%s\r\n' "$2" >&3
+    read -r -t "$patience_seconds" reply <&3 || return 1
+    case $reply in -NOAUTH* | '-ERR unknown'* | '-ERR invalid'*) return 1 ;; -*) sleep 0.2 ;; *) return 0 ;; esac
+  done
+  return 1
+}
+
+# decides DIRECTORY PORT: sends a voter the requests of a node and of a Sentinel client.
+decides() {
+  local request
+  for request in 'VOTER PUT lead main id 1 a 1 127.0.0.1:1' 'VOTER PUT stand main id 1 a 0' 'VOTER IDENTITY main' \
+    'VOTER ASK main' 'VOTER STATUS' 'SENTINEL get-master-addr-by-name main' INFO; do
+    succeeds "$2" "$request" || return 1
+  done
+}
+
+# make_voter_cache JAVA FLAGS LIB CACHE: runs a voter alone, then as the Raft leader of a second one, and then through
+# an election, which the second one usually wins.
+make_voter_cache() (
+  # shellcheck source=config/launch.sh
+  . "$2/launch.sh"
+  set_voter_class_path "$3"
+  plain=("$1" "@$2/jvm.flags" "@$2/program.flags" "@$2/voter.flags")
+  first=
+  # run_server calls this with the JVM's words and six more, and has set $port and $server for its client.
+  voter() {
+    exec "${@:1:$#-6}" -cp "$voter_class_path" dev.millrace.engine.server.MillraceServer "${@: -6}" \
+      --consensus-voters ${first:+"127.0.0.1:$first"} "127.0.0.1:$port" --voter
+  }
+  joins() {
+    succeeds "$first" "VOTER ADD 127.0.0.1:$2" && decides "$1" "$2" &&
+      kill -STOP "$server" && sleep 2 && kill -CONT "$server" && decides "$1" "$first" && decides "$1" "$2"
+  }
+  grows() { decides "$1" "$2" && first=$2 && run_server joins voter "${plain[@]}"; }
+  train() { run_server grows voter "$@"; }
+  try() { run_server decides voter "$@"; }
+  keep_cache "$4" train try "${plain[@]}"
+)
