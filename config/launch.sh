@@ -10,8 +10,8 @@ export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-2}"
 # set_voter_class_path LIB: jars that only voters need have their own directory, because a JVM indexes every jar on its class
 # path. Each is named, because an AOT cache fits one order, and the JVM expands a wildcard in the order of the file system.
 set_voter_class_path() {
-  voter_class_path=$1/millrace.jar
-  for jar in "$1"/voter/*.jar; do voter_class_path=$voter_class_path:$jar; done
+  voter_class_path=
+  for jar in "$1"/*.jar "$1"/voter/*.jar; do voter_class_path=${voter_class_path:+$voter_class_path:}$jar; done
 }
 
 # is_voter COMMAND …: `server … --voter` also starts a voter.

@@ -17,16 +17,20 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests when {@code config/rehearse.sh} keeps an AOT cache. A stand-in for {@code java} writes the
- * file at once, as a JVM does even after an incomplete run, and then starts a real server.
+ * Tests when the scripts in {@code config} keep an AOT cache, and which one they use. A stand-in
+ * for {@code java} writes the file at once, as a JVM does even after an incomplete run, and then
+ * starts a real server.
  */
 @Tag("server")
 class AotCacheTest {
-  private static final Path SCRIPT = Path.of("..", "config", "rehearse.sh").toAbsolutePath();
+  private static final Path CONFIG = Path.of("..", "config").toAbsolutePath();
+  private static final String TRAIN_VOTER = "\"$0/train-voter\" ./java lib lib/voter.aot";
 
   @TempDir private Path directory;
 
-  private int makeCache(String training, String trial) throws IOException, InterruptedException {
+  private String output = "";
+
+  private void installJava(String training, String trial) throws IOException {
     String server =
         LiveServer.program().stream()
             .map(word -> "'" + word + "'")
@@ -44,17 +48,25 @@ class AotCacheTest {
             .formatted(server, training, trial);
     Path program = Files.writeString(directory.resolve("java"), java);
     Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwx------"));
+    Files.createDirectories(directory.resolve("lib"));
+  }
+
+  private int makeCache(String training, String trial) throws IOException, InterruptedException {
+    installJava(training, trial);
     Files.writeString(directory.resolve("once.txt"), "SET k v\n");
     Files.writeString(directory.resolve("often.txt"), "INCR n\n");
-    Files.createDirectory(directory.resolve("lib"));
     Files.writeString(directory.resolve("lib/server.aot"), "old\n");
-    String call = "set -eu; . \"$0\"; make_cache . ./java . lib lib/server.aot";
+    return run(". \"$0/rehearse.sh\"; make_cache . ./java . lib lib/server.aot");
+  }
+
+  private int run(String script) throws IOException, InterruptedException {
     Process shell =
-        new ProcessBuilder(List.of("bash", "-c", call, SCRIPT.toString()))
+        new ProcessBuilder(List.of("bash", "-c", "set -eu; " + script, CONFIG.toString()))
             .directory(directory.toFile())
             .redirectErrorStream(true)
             .start();
-    System.out.print(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
+    output = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    System.out.print(output);
     return shell.waitFor();
   }
 
@@ -71,5 +83,47 @@ class AotCacheTest {
       throws Exception {
     assertThat(makeCache(training, trial)).isOne();
     assertThat(directory.resolve("lib")).isEmptyDirectory();
+  }
+
+  @Test
+  void shouldKeepTheCacheOfACompleteRunOfVoters() throws Exception {
+    installJava(":", ":");
+    assertThat(run(TRAIN_VOTER)).isZero();
+    assertThat(directory.resolve("lib").toFile().list())
+        .containsExactlyInAnyOrder(".training", "voter.aot");
+  }
+
+  @Test
+  void shouldKeepOnlyTheOutputOfAFailedRunOfVotersAndNotRepeatIt() throws Exception {
+    installJava("echo cut short; exit 0", ":");
+    assertThat(run(TRAIN_VOTER)).isZero();
+    installJava(":", ":");
+    assertThat(run(TRAIN_VOTER)).isZero();
+    assertThat(directory.resolve("lib").toFile().list())
+        .containsExactlyInAnyOrder(".training", "voter.aot.failed");
+    assertThat(directory.resolve("lib/voter.aot.failed")).hasContent("cut short");
+  }
+
+  /** Returns the arguments with which the launcher would start Java. */
+  private String launch(String command) throws IOException, InterruptedException {
+    String variables = "java=echo flags=. lib=lib cache=server.aot voter_cache=voter.aot; ";
+    assertThat(run(variables + ". \"$0/launch.sh\"; launch " + command)).isZero();
+    return output;
+  }
+
+  @Test
+  void onlyVotersShouldGetTheirCacheAndTheirJarsWhichAreInAFixedOrder() throws Exception {
+    assertThat(run("mkdir -p lib/voter; touch server.aot lib/{millrace,voter/{c,a,b}}.jar"))
+        .isZero();
+    assertThat(launch("voter")).contains("-XX:AOTCache=server.aot");
+    Files.createFile(directory.resolve("voter.aot"));
+    for (String command : List.of("voter", "server voter.conf --voter")) {
+      assertThat(launch(command))
+          .contains("-XX:AOTCache=voter.aot")
+          .contains("-cp lib/millrace.jar:lib/voter/a.jar:lib/voter/b.jar:lib/voter/c.jar ");
+    }
+    for (String command : List.of("server", "sentinel")) {
+      assertThat(launch(command)).contains("-XX:AOTCache=server.aot").doesNotContain("voter");
+    }
   }
 }

@@ -129,6 +129,15 @@ class PackagesTest {
             "--version"));
     assertThat(run(aotCommand.toArray(String[]::new))).startsWith("Millrace ");
 
+    assertThat(
+            run(
+                "env",
+                "MILLRACE_JAVA_OPTS=-XX:AOTMode=on -Xlog:class+load",
+                program,
+                "voter",
+                "--version"))
+        .containsPattern("org.apache.ratis.server.RaftServer source: shared objects file");
+
     // Machine code in the cache would crash on a processor that lacks the build machine's AVX.
     if (System.getProperty("os.arch").equals("amd64")) {
       aotCommand.addAll(0, List.of("qemu-x86_64", "-cpu", "Westmere"));

@@ -13,7 +13,7 @@ import dev.millrace.engine.simulation.machine.Service;
 import dev.millrace.engine.simulation.machine.World;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Collections;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -61,7 +61,7 @@ class LargeWritesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"LINK, 1", "LINK, 200", "DISK, 1"})
+  @CsvSource({"LINK, 1", "LINK, 32", "DISK, 1"})
   void followersThatGetOnWithALargeWriteShouldStayInSync(Bottleneck bottleneck, int values) {
     play(
         3,
@@ -181,7 +181,7 @@ class LargeWritesTest {
         });
   }
 
-  /** A group, and the client that sends it the large write. */
+  /** A group, and the clients that send it the large write. */
   private static final class Run {
     /** The journal writes one block of the backlog at a time. */
     private static final int DISK_WRITES = BYTES / BLOCK_BYTES;
@@ -190,18 +190,15 @@ class LargeWritesTest {
     final World world;
     final Service leader;
     final List<Service> followers;
-    private final RespClient client;
+    private final List<RespClient> clients = new ArrayList<>();
     private long version;
     private long sentNanos;
-    private int unanswered;
 
-    Run(Episodes episodes) throws IOException {
+    Run(Episodes episodes) {
       sites = episodes.sites;
       world = sites.world;
       leader = sites.leader();
       followers = sites.followers();
-      client = world.connect(leader.host);
-      client.timeout(LONG.multipliedBy(3));
     }
 
     /** Makes the node need about this long for {@link #BYTES}. */
@@ -212,17 +209,20 @@ class LargeWritesTest {
       }
     }
 
-    /** Sends {@link #BYTES} as this many values, without waiting for the replies. */
+    /** Sends {@link #BYTES} as this many values, each from a client of its own. */
     void write(int values) throws IOException {
       version = sites.group().version();
       sentNanos = world.nanos();
-      unanswered = values;
-      client.sendAll(
-          Collections.nCopies(values, List.of("SET", "large", "v".repeat(BYTES / values))));
+      for (int i = 0; i < values; i++) {
+        RespClient client = world.connect(leader.host);
+        clients.add(client);
+        client.timeout(LONG.multipliedBy(3));
+        client.send("SET", "large", "v".repeat(BYTES / values));
+      }
     }
 
     void requireCommit() throws IOException {
-      for (; unanswered > 0; unanswered--) {
+      for (RespClient client : clients) {
         assertThat(client.read()).isInstanceOf(Reply.Status.class);
       }
     }
