@@ -118,6 +118,30 @@ class LauncherTest {
     assertThat(run("server")).contains("tar -xz -C ~/.jdks").doesNotContain("openjdk-25");
   }
 
+  @Test
+  void onlyAVoterWithoutItsCacheShouldStartATrainingRunInTheBackground() throws Exception {
+    copyScripts();
+    Files.copy(SCRIPT.resolveSibling("config/launch.sh"), checkout.resolve("config/launch.sh"));
+    Path output = Files.createDirectories(checkout.resolve("tools/target/launcher"));
+    Files.writeString(output.resolve(".built"), JDK + "\n");
+    program("setsid", "echo $* >>~/started");
+    Path started = directory.resolve("started");
+
+    run("server");
+    assertThat(started).doesNotExist();
+    run("voter");
+    Files.createFile(output.resolve("voter.aot.failed"));
+    assertThat(run("voter")).contains("the training run for voters failed");
+    Files.move(output.resolve("voter.aot.failed"), output.resolve("voter.aot"));
+    run("voter");
+
+    assertThat(Files.readAllLines(started))
+        .singleElement()
+        .asString()
+        .startsWith("-f nice")
+        .contains("train-voter");
+  }
+
   /** Copies the launcher's scripts, in which this machine's JDKs are hidden. */
   private void copyScripts() throws IOException {
     Files.createDirectory(checkout.resolve("config"));
