@@ -50,6 +50,9 @@ public final class Memory {
   /** For the smallest page size, whose boundaries include those of larger pages. */
   private static final int PAGE_MASK = 4095;
 
+  /** A garbage collection waits until a copy ends, and all other threads wait with it. */
+  static final int COPY_PIECE_BYTES = 4 << 20;
+
   private Memory() {}
 
   private static Unsafe theUnsafe() {
@@ -182,7 +185,11 @@ public final class Memory {
     // Keys and arguments are short, and Unsafe's checks and dispatch cost more than their copy.
     // Both ends are read before either is written, because the ranges may overlap.
     if (bytes > 2 * Long.BYTES || bytes < 0) {
-      UNSAFE.copyMemory(null, from, null, to, bytes);
+      if (bytes <= COPY_PIECE_BYTES) {
+        UNSAFE.copyMemory(null, from, null, to, bytes);
+      } else {
+        copyInPieces(from, to, bytes);
+      }
     } else if (bytes >= Long.BYTES) {
       long last = rawLong(from + bytes - Long.BYTES);
       rawPutLong(to, rawLong(from));
@@ -197,6 +204,16 @@ public final class Memory {
       rawPutByte(to, rawByte(from));
       rawPutByte(to + bytes / 2, middle);
       rawPutByte(to + bytes - 1, last);
+    }
+  }
+
+  /** Chooses the direction as {@code memmove} does, because the ranges may overlap. */
+  private static void copyInPieces(long from, long to, long bytes) {
+    for (long left = bytes; left > 0; ) {
+      long piece = Math.min(left, COPY_PIECE_BYTES);
+      long at = to < from ? bytes - left : left - piece;
+      UNSAFE.copyMemory(null, from + at, null, to + at, piece);
+      left -= piece;
     }
   }
 

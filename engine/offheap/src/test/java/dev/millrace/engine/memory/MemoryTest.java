@@ -85,6 +85,23 @@ class MemoryTest {
   }
 
   @Test
+  void shouldCopyOverlappingRangesOfSeveralPiecesBothWays() {
+    int bytes = 2 * Memory.COPY_PIECE_BYTES + 5;
+    byte[] model = new byte[bytes + 80];
+    new SplittableRandom(5).nextBytes(model);
+    try (Region large = new Region(model.length)) {
+      Memory.put(large.address(), model, 0, model.length);
+      for (int to : new int[] {0, 80}) {
+        Memory.copy(large.address() + 40, large.address() + to, bytes);
+
+        System.arraycopy(model, 40, model, to, bytes);
+        assertThat(Arrays.mismatch(Memory.bytes(large.address(), model.length), model))
+            .isNegative();
+      }
+    }
+  }
+
+  @Test
   void shouldRefuseToCopyBeyondTheEndsOfAnArray() {
     byte[] array = new byte[8];
     assertThatIndexOutOfBoundsException().isThrownBy(() -> Memory.get(base, array, 4, 5));

@@ -245,6 +245,17 @@ public class RequestBuffer implements AutoCloseable {
     }
   }
 
+  /**
+   * Makes room for all of a partly received argument, and for {@code bytesAfter} more. Only for a
+   * sender whose lengths are trusted.
+   */
+  public final void reserveExpected(int bytesAfter) {
+    long end = Math.min((long) expected + bytesAfter, Integer.MAX_VALUE);
+    if (expected > filled && end > capacity) {
+      ensureRoom((int) (end - filled));
+    }
+  }
+
   /** Records that {@code bytes} more bytes were written. */
   public final void filled(int bytes) {
     assert bytes >= 0 && filled + bytes <= capacity;

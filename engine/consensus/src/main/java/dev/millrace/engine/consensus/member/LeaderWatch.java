@@ -120,10 +120,16 @@ final class LeaderWatch {
     busyUntil = host.nanos() + timeout;
   }
 
+  /** Whether a long command that begins now is taken for a large write of the leader's. */
+  boolean isLargeWriteNext() {
+    return progress.isLargeWriteNext();
+  }
+
   /** Tells the leader if this node is getting on with a large write; returns whether it is. */
   boolean reportProgress(Group known, long now) {
     ProgressWatch.Step step = progress.check(now);
-    if (step == ProgressWatch.Step.NONE || !known.has(self.node())) {
+    boolean hasMoved = step == ProgressWatch.Step.RECEIVING || step == ProgressWatch.Step.WRITING;
+    if (!hasMoved || !known.has(self.node())) {
       return false;
     }
     if (step == ProgressWatch.Step.WRITING && host.received() > host.end()) {

@@ -94,8 +94,11 @@ public final class Peers {
     Group known = member.group();
     Map<String, Message> notices = new TreeMap<>();
     if (known != null && known.has(self.node())) {
+      // Every follower needs long to apply a large write, so that is not held against this one.
       Message notice =
-          new Message.Notice(Message.Kind.BUSY, known.id(), known.epoch(), self.node());
+          member.state() == Member.State.FOLLOWING && watch.isLargeWriteNext()
+              ? new Message.Progress(known.id(), known.epoch(), self.node())
+              : new Message.Notice(Message.Kind.BUSY, known.id(), known.epoch(), self.node());
       List<String> to =
           member.isLeader()
               ? List.copyOf(known.members().values())

@@ -23,6 +23,8 @@ final class ProgressWatch {
   /** What has moved since the last sample. */
   enum Step {
     NONE,
+    /** Nothing, but a large write has begun to arrive, and is the next to be applied. */
+    WAITING,
     RECEIVING,
     WRITING
   }
@@ -31,6 +33,7 @@ final class ProgressWatch {
 
   private final Host host;
   private Sample last = new Sample(0, -1, -1, -1);
+  private Step step = Step.NONE;
 
   ProgressWatch(Host host) {
     this.host = host;
@@ -47,6 +50,16 @@ final class ProgressWatch {
       return Step.NONE;
     }
     last = new Sample(now, host.received(), host.written(), host.durable());
+    step = stepSince(before);
+    return step;
+  }
+
+  /** Whether a large write was about to be applied at the last sample. */
+  boolean isLargeWriteNext() {
+    return step == Step.WAITING || step == Step.RECEIVING;
+  }
+
+  private Step stepSince(Sample before) {
     // The leader learns of a new fsynced offset from the ACK.
     if (last.durable < 0
         || last.durable != before.durable
@@ -56,6 +69,6 @@ final class ProgressWatch {
     if (last.durable < host.end()) {
       return last.written > before.written ? Step.WRITING : Step.NONE;
     }
-    return last.received > before.received ? Step.RECEIVING : Step.NONE;
+    return last.received > before.received ? Step.RECEIVING : Step.WAITING;
   }
 }

@@ -21,7 +21,7 @@ class ProgressWatchTest {
     assertThat(next()).isEqualTo(Step.NONE);
     host.received = LARGE;
     assertThat(next()).isEqualTo(Step.RECEIVING);
-    assertThat(next()).isEqualTo(Step.NONE);
+    assertThat(next()).isEqualTo(Step.WAITING);
     host.end = LARGE;
     host.written = LARGE / 2;
     assertThat(next()).isEqualTo(Step.WRITING);

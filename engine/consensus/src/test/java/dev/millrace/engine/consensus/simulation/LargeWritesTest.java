@@ -75,6 +75,20 @@ class LargeWritesTest {
   }
 
   @Test
+  void aFollowerThatNeedsLongToApplyALargeValueShouldStayInSync() {
+    play(
+        3,
+        run -> {
+          run.followers.forEach(node -> run.slowDown(node, Bottleneck.LINK, LONG));
+          run.write(1);
+          run.world.sleep(LONG.minusMillis(200));
+          // Stands for the copy of the value, which takes no virtual time.
+          run.episodes.runLongCommand(run.followers.getFirst(), TIMEOUT.multipliedBy(2));
+          run.requireCommitWithoutChange();
+        });
+  }
+
+  @Test
   void aLeaderThatGetsOnWithALargeWriteShouldNotResign() {
     play(
         2,
@@ -186,6 +200,7 @@ class LargeWritesTest {
     /** The journal writes one block of the backlog at a time. */
     private static final int DISK_WRITES = BYTES / BLOCK_BYTES;
 
+    final Episodes episodes;
     final Sites sites;
     final World world;
     final Service leader;
@@ -195,6 +210,7 @@ class LargeWritesTest {
     private long sentNanos;
 
     Run(Episodes episodes) {
+      this.episodes = episodes;
       sites = episodes.sites;
       world = sites.world;
       leader = sites.leader();

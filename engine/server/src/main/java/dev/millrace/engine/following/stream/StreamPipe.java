@@ -100,6 +100,10 @@ public final class StreamPipe implements MasterLink.StreamSink {
       if (whole == 0) {
         if (checked > 0 && batch.filled() >= PIECE_BYTES) {
           moveToHead(batch);
+        } else if (batch.filled() >= PIECE_BYTES) {
+          // Growing step by step would copy a large value several times, and the last copies take
+          // so long that each end of the link could take the other for dead.
+          batch.reserveExpected(MasterLink.CHUNK_BYTES);
         }
         return;
       }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.command.CommandRunner;
 import dev.millrace.engine.following.FollowerParts;
+import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.recovery.StreamBatch;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -45,6 +46,23 @@ class StreamPipeTest {
     batch.advanceTo(batch.end(), (_, _) -> {});
     pipe.removeIfApplied();
     return bytes;
+  }
+
+  @Test
+  void aLargeValueAndWhatArrivesWithItsEndShouldFitTheBufferThatWasReservedForIt()
+      throws Exception {
+    byte[] large = CommandRunner.encode("NOTE", "x".repeat(10 << 20));
+    ByteArrayOutputStream stream = new ByteArrayOutputStream();
+    stream.writeBytes(large);
+    stream.writeBytes(FollowerParts.bytes("NOTE after"));
+    byte[] all = stream.toByteArray();
+    for (int from = 0; from < all.length; from += MasterLink.CHUNK_BYTES) {
+      write(Arrays.copyOfRange(all, from, Math.min(all.length, from + MasterLink.CHUNK_BYTES)));
+    }
+
+    assertThat(Objects.requireNonNull(pipe.peek()).capacity())
+        .isEqualTo(large.length + MasterLink.CHUNK_BYTES);
+    assertThat(removeOldest()).isEqualTo(all.length);
   }
 
   @Test
