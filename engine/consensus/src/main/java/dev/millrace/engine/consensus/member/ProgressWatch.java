@@ -49,7 +49,10 @@ final class ProgressWatch {
     if (now - before.nanos < SAMPLE_NANOS) {
       return Step.NONE;
     }
-    last = new Sample(now, host.received(), host.written(), host.durable());
+    long durable = host.durable();
+    // A link that keeps breaking inside a value brings the same bytes again, which is no progress.
+    long received = Math.max(host.received(), durable == before.durable ? before.received : -1);
+    last = new Sample(now, received, host.written(), durable);
     step = stepSince(before);
     return step;
   }

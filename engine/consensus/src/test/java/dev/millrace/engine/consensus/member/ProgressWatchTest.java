@@ -30,6 +30,19 @@ class ProgressWatchTest {
   }
 
   @Test
+  void receivingTheSameBytesAgainOnANewLinkShouldBeNoProgress() {
+    assertThat(next()).isEqualTo(Step.NONE);
+    host.received = 2 * LARGE;
+    assertThat(next()).isEqualTo(Step.RECEIVING);
+    host.received = -1;
+    assertThat(next()).isNotEqualTo(Step.RECEIVING);
+    host.received = LARGE;
+    assertThat(next()).isNotEqualTo(Step.RECEIVING);
+    host.received = 3 * LARGE;
+    assertThat(next()).isEqualTo(Step.RECEIVING);
+  }
+
+  @Test
   void aDiskThatIsLateWithSmallWritesShouldShowNoProgress() {
     assertThat(next()).isEqualTo(Step.NONE);
     host.received = 1000;
