@@ -54,14 +54,14 @@
     <chronicle-queue.version>2026.4</chronicle-queue.version>
     <netty.version>4.2.22.Final</netty.version>
     <prometheus.version>1.10.0</prometheus.version>
-    <zstd-jni.version>1.6.0-1</zstd-jni.version>
+    <zstd-jni.version>1.6.0-2</zstd-jni.version>
     <datasketches.version>9.0.0</datasketches.version>
     <re2j.version>1.8</re2j.version>
     <luajava.version>4.0.2</luajava.version>
     <slf4j.version>2.0.20</slf4j.version>
     <ratis.version>3.3.0</ratis.version>
     <aws-sdk.version>2.59.7</aws-sdk.version>
-    <logback.version>1.6.6</logback.version>
+    <logback.version>1.6.10</logback.version>
     <picocli.version>4.7.7</picocli.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jmh.version>1.37</jmh.version>
