@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 import net.openhft.chronicle.bytes.BytesOut;
+import net.openhft.chronicle.core.OS;
 import net.openhft.chronicle.core.shutdown.PriorityHook;
 import net.openhft.chronicle.queue.ChronicleQueue;
 import net.openhft.chronicle.queue.ExcerptAppender;
@@ -56,6 +57,7 @@ final class ChronicleRecords implements RecordQueue {
     System.setProperty("chronicle.disk.monitor.disable", "true");
     System.setProperty("chronicle.analytics.disable", "true");
     System.setProperty("chronicle.announcer.disable", "true");
+    createNoScratchDirectories();
     registerShutdownHook();
   }
 
@@ -69,6 +71,25 @@ final class ChronicleRecords implements RecordQueue {
     this.directory = directory;
     this.queue = queue;
     this.appender = queue.createAppender();
+  }
+
+  /**
+   * As it initializes, Chronicle creates directories that the ledger never uses: {@code target} in
+   * the temporary directory, and {@code ./tmp} if that is read-only. Given a build directory, it
+   * tries only there, and ignores a failure.
+   */
+  private static void createNoScratchDirectories() {
+    String property = "project.build.directory";
+    String ofApplication = System.setProperty(property, "/dev/null");
+    try {
+      String _ = OS.getTarget();
+    } finally {
+      if (ofApplication == null) {
+        System.clearProperty(property);
+      } else {
+        System.setProperty(property, ofApplication);
+      }
+    }
   }
 
   /**
