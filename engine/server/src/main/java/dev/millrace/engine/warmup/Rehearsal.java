@@ -27,10 +27,10 @@ final class Rehearsal {
   private final SpareTime time = new SpareTime(new CpuMeter(), System.nanoTime());
   private long roomCheckedNanos;
 
-  Rehearsal(Host host) {
+  Rehearsal(Host host, Room room) {
     this.host = host;
     this.workload = new Workload(host, ROUNDS, 1);
-    this.room = new Room(host.config());
+    this.room = room;
   }
 
   /** Returns what was left out and why, as the end of a sentence. */

@@ -1,6 +1,7 @@
 package dev.millrace.engine.warmup;
 
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.CpuQuota;
 import dev.millrace.engine.config.MemoryAdvice;
 import dev.millrace.engine.config.SystemMemory;
 import dev.millrace.engine.net.Descriptors;
@@ -8,8 +9,8 @@ import dev.millrace.engine.net.ProcessMemory;
 import java.io.IOException;
 import java.util.Optional;
 
-/** The memory and the file descriptors that the real server can spare. Reads procfs. */
-record Room(Config config) {
+/** The CPU quota, memory and file descriptors that the real server can spare. Reads procfs. */
+record Room(Config config, CpuQuota quota) {
   /** The JIT compiler's code and scratch memory, as measured. */
   private static final long COMPILER_BYTES = 48L << 20;
 
@@ -34,7 +35,25 @@ record Room(Config config) {
     return lackOf(RESERVE_BYTES, RESERVE_DESCRIPTORS).isEmpty();
   }
 
+  /**
+   * The JIT compiler cannot be paced. It takes a whole core for many periods of a quota, and the
+   * kernel then stops all threads of the process.
+   */
+  Optional<String> lackOfCpu() {
+    double cores = quota.cores();
+    return cores < 1
+        ? Optional.of(
+            "it needs a CPU limit of one core or more, and the limit is "
+                + Math.round(cores * 1000)
+                + "m")
+        : Optional.empty();
+  }
+
   private Optional<String> lackOf(long bytes, int descriptors) {
+    return lackOfCpu().or(() -> lackOfSpace(bytes, descriptors));
+  }
+
+  private Optional<String> lackOfSpace(long bytes, int descriptors) {
     long maxmemory = config.memory.maxmemory.value();
     long resident = ProcessMemory.SYSTEM.residentBytes().orElse(0);
     long advised = MemoryAdvice.processBytes(maxmemory);

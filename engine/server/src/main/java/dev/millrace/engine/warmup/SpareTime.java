@@ -3,9 +3,8 @@ package dev.millrace.engine.warmup;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits the {@link Rehearsal} to a quarter of a core, or of a smaller quota, and stops it while
- * others need the machine. A low thread priority would hold back neither the JIT compiler nor a
- * server in another cgroup.
+ * Limits the {@link Rehearsal} to a quarter of a core, and stops it while others need the machine.
+ * A low thread priority would hold back neither the JIT compiler nor a server in another cgroup.
  *
  * <p>Owned by: one thread.
  */
@@ -34,7 +33,6 @@ final class SpareTime {
   }
 
   private final Meter meter;
-  private final double share;
   private long sampledNanos;
   private long creditNanos;
   private long busyNanos;
@@ -42,7 +40,6 @@ final class SpareTime {
 
   SpareTime(Meter meter, long nowNanos) {
     this.meter = meter;
-    this.share = SHARE * Math.min(1, meter.cores());
     this.sampledNanos = nowNanos;
     this.roundBeganNanos = nowNanos;
   }
@@ -72,8 +69,8 @@ final class SpareTime {
     // Unused time is not saved up beyond one sample.
     creditNanos =
         Math.min(
-            creditNanos + (long) (share * (double) nanos) - ownNanos,
-            (long) (share * SAMPLE_NANOS));
+            creditNanos + (long) (SHARE * (double) nanos) - ownNanos,
+            (long) (SHARE * SAMPLE_NANOS));
     double othersLoad = meter.load() - (double) ownNanos / (double) nanos / meter.cores();
     busyNanos = othersLoad >= BUSY_LOAD ? busyNanos + nanos : 0;
   }

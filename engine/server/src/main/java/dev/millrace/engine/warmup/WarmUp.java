@@ -1,6 +1,7 @@
 package dev.millrace.engine.warmup;
 
 import dev.millrace.aof.files.FileErrors;
+import dev.millrace.engine.config.CpuQuota;
 import dev.millrace.engine.process.OwnProcess;
 import java.io.IOException;
 import java.time.Duration;
@@ -50,6 +51,7 @@ public final class WarmUp {
   private static final int CORES_DURING_LOAD_MIN = 4;
 
   private final Host host;
+  private final Room room;
   private final WarmUpPace pace;
   private final Workload requests;
   private final long rehearsalNanos = System.nanoTime() + REHEARSAL_DELAY.toNanos();
@@ -57,7 +59,12 @@ public final class WarmUp {
   private final Semaphore roleChanges = new Semaphore(0);
 
   public WarmUp(Host host) {
+    this(host, CpuQuota.CURRENT);
+  }
+
+  WarmUp(Host host, CpuQuota quota) {
     this.host = host;
+    this.room = new Room(host.config(), quota);
     this.requests = new Workload(host, REQUEST_ROUNDS, SINGLE_REQUESTS);
     // A peak that waits for the disk leaves the cores partly idle.
     this.pace = new WarmUpPace(() -> host.isBusy() ? 1 : WarmUpPace.systemLoad());
@@ -71,7 +78,7 @@ public final class WarmUp {
           .daemon()
           .name("warm-up")
           .uncaughtExceptionHandler((_, cause) -> skipped(cause))
-          .start(this::run);
+          .start(() -> room.lackOfCpu().ifPresentOrElse(this::skipped, this::run));
     }
   }
 
@@ -91,7 +98,7 @@ public final class WarmUp {
       }
       loaded.await();
       TimeUnit.NANOSECONDS.sleep(rehearsalNanos - System.nanoTime());
-      String omission = silently(() -> new Rehearsal(host).run());
+      String omission = silently(() -> new Rehearsal(host, room).run());
       host.report(State.DONE);
       LOG.info("The write path is warmed up{}", omission);
     } catch (ExecutionException e) {
@@ -102,10 +109,12 @@ public final class WarmUp {
   }
 
   private void skipped(Throwable cause) {
+    skipped(cause instanceof IOException e ? FileErrors.of(e) : cause.toString());
+  }
+
+  private void skipped(String reason) {
     host.report(State.SKIPPED);
-    LOG.info(
-        "No warm-up, so the first write peak will be slower: {}",
-        cause instanceof IOException e ? FileErrors.of(e) : cause.toString());
+    LOG.info("No warm-up, so the first write peak will be slower: {}", reason);
   }
 
   private boolean warmUpDuringLoad() throws InterruptedException, ExecutionException {
@@ -125,7 +134,7 @@ public final class WarmUp {
 
   private boolean sendRequests(Workload.Gate gate) throws InterruptedException, ExecutionException {
     return silently(() -> {
-      new Room(host.config()).require(Stage.Part.REQUESTS);
+      room.require(Stage.Part.REQUESTS);
       return requests.run(Stage.Part.REQUESTS, gate);
     });
   }

@@ -63,11 +63,9 @@ class SpareTimeTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"2, 0, 0.25", "2, 3, 0.25", "64, 1, 0.25", "0.5, 1, 0.125"})
-  void shouldUseJustUnderAQuarterOfACoreOrOfASmallerQuota(
-      double cores, long compilerMillis, double limit) {
-    assertThat(new Model(cores).run(MINUTE, compilerMillis * MILLISECOND))
-        .isBetween(0.9 * limit, limit);
+  @CsvSource({"1, 1", "2, 0", "2, 3", "64, 1"})
+  void shouldUseJustUnderAQuarterOfACore(double cores, long compilerMillis) {
+    assertThat(new Model(cores).run(MINUTE, compilerMillis * MILLISECOND)).isBetween(0.225, 0.25);
   }
 
   @Test
