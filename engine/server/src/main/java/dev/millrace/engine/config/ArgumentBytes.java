@@ -56,9 +56,7 @@ final class ArgumentBytes {
 
   /** Encodes the arguments as UTF-8, one char per byte. */
   static List<String> encoded(List<String> arguments) {
-    return arguments.stream()
-        .map(word -> new String(word.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1))
-        .toList();
+    return arguments.stream().map(ByteText::of).toList();
   }
 
   private static boolean isAscii(String word) {

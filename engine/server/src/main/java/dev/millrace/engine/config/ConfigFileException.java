@@ -27,7 +27,8 @@ public final class ConfigFileException extends Exception {
       String place =
           "Reading the configuration file%s, at line %s\n>>> '%s'\n"
               .formatted(included, line, content);
-      return ((line > 0 ? place : "") + error + "\n").replaceAll("[\\p{Cntrl}&&[^\t\n]]", "?");
+      return ByteText.readable((line > 0 ? place : "") + error + "\n")
+          .replaceAll("[\\p{Cntrl}&&[^\t\n]]", "?");
     }
   }
 
@@ -57,7 +58,7 @@ public final class ConfigFileException extends Exception {
     return problems;
   }
 
-  /** The text to print. */
+  /** The text to print, in Unicode. */
   public String text() {
     String message = getMessage();
     return message == null ? "" : message;

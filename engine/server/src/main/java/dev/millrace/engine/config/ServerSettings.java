@@ -223,7 +223,7 @@ public final class ServerSettings {
 
   /** Rejects control characters, because the value appears in an INFO line. */
   private static String oneLine(String text) throws ConfigException {
-    if (text.chars().anyMatch(Character::isISOControl)) {
+    if (ByteText.readable(text).chars().anyMatch(Character::isISOControl)) {
       throw new ConfigException("argument must not contain control characters");
     }
     return text;

@@ -6,9 +6,11 @@ import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.LayoutBase;
 import ch.qos.logback.core.encoder.JsonEscapeUtil;
 import ch.qos.logback.core.util.CachingDateFormatter;
+import dev.millrace.engine.config.ByteText;
 import dev.millrace.engine.config.ServerSettings.LogFormat;
 import dev.millrace.engine.config.ServerSettings.LogTimestampFormat;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 
 /**
  * A line of the server log, as redis-server writes it, or in Valkey's logfmt or JSON format:
@@ -25,6 +27,9 @@ final class ServerLogLayout extends LayoutBase<ILoggingEvent> {
       "{\"pid\":%s,\"role\":\"%s\",\"timestamp\":\"%s\",\"level\":\"%s\",\"message\":\"%s\"}\n";
 
   private static final int TRACE_INDENT = 2;
+
+  /** What could end a line or control a terminal, apart from LF. */
+  private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Zl}\\p{Zp}&&[^\\t\\n]]");
 
   private static volatile Supplier<String> role = () -> "M";
   private static volatile LogFormat format = LogFormat.LEGACY;
@@ -55,8 +60,8 @@ final class ServerLogLayout extends LayoutBase<ILoggingEvent> {
           case ISO8601 -> isoTime.format(event.getTimeStamp());
           case MILLISECONDS -> Long.toString(event.getTimeStamp());
         };
-    String message = String.valueOf(event.getFormattedMessage());
-    String trace = ThrowableProxyUtil.asString(event.getThrowableProxy());
+    String message = ByteText.readable(String.valueOf(event.getFormattedMessage()));
+    String trace = ByteText.readable(ThrowableProxyUtil.asString(event.getThrowableProxy()));
     String text = message + "\n" + trace;
     return switch (format) {
       case LEGACY ->
@@ -67,7 +72,7 @@ final class ServerLogLayout extends LayoutBase<ILoggingEvent> {
                   time,
                   Severity.of(event).sign,
                   event.getLoggerName().equals(Banner.class.getName()) ? message : oneLine(message),
-                  trace.isEmpty() ? "" : trace.replace("\r", "\\r").indent(TRACE_INDENT));
+                  trace.isEmpty() ? "" : withoutControls(trace).indent(TRACE_INDENT));
       case LOGFMT -> structured(LOGFMT, time, Severity.of(event), text);
       case JSON -> structured(JSON, time, Severity.of(event), text);
     };
@@ -75,7 +80,14 @@ final class ServerLogLayout extends LayoutBase<ILoggingEvent> {
 
   /** A message may quote a client or another server, whose text must not begin a line. */
   private static String oneLine(String message) {
-    return message.replace("\n", "\\n").replace("\r", "\\r");
+    return withoutControls(message).replace("\n", "\\n");
+  }
+
+  /** Escapes as JSON does. */
+  private static String withoutControls(String text) {
+    return CONTROL
+        .matcher(text.replace("\r", "\\r"))
+        .replaceAll(control -> "\\\\u%04x".formatted((int) control.group().charAt(0)));
   }
 
   /** Formats a logfmt or JSON entry as one line. Any stack trace is escaped into the message. */
@@ -87,7 +99,11 @@ final class ServerLogLayout extends LayoutBase<ILoggingEvent> {
           default -> "sentinel";
         };
     return pattern.formatted(
-        pid, roleName, time, severity.label, JsonEscapeUtil.jsonEscapeString(text.strip()));
+        pid,
+        roleName,
+        time,
+        severity.label,
+        withoutControls(JsonEscapeUtil.jsonEscapeString(text.strip())));
   }
 
   private enum Severity {

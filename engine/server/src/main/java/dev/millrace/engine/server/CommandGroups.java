@@ -24,6 +24,7 @@ import dev.millrace.engine.admin.migrate.MigrateCommand;
 import dev.millrace.engine.admin.migrate.MigrateConnections;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.config.ByteText;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.DataCommands;
@@ -91,7 +92,7 @@ final class CommandGroups {
       errors.add(FileErrors.of(e));
     }
     if (!errors.isEmpty()) {
-      throw new IOException(String.join("; ", errors));
+      throw new IOException(ByteText.readable(String.join("; ", errors)));
     }
   }
 

@@ -17,8 +17,7 @@ record InfoReply(Map<String, String> fields) {
   static InfoReply parse(String text) {
     Map<String, String> fields = new LinkedHashMap<>();
     for (String line : text.split("\r\n")) {
-      // A script chooses its own error codes, which can contain colons.
-      int colon = line.startsWith("errorstat_") ? line.lastIndexOf(':') : line.indexOf(':');
+      int colon = line.indexOf(':');
       if (colon > 0) {
         fields.put(line.substring(0, colon), line.substring(colon + 1));
       }

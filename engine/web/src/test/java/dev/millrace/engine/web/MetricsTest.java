@@ -88,7 +88,7 @@ class MetricsTest {
             cmdstat_config|get:calls=3,usec=3500,usec_per_call=1166.67,rejected_calls=4,failed_calls=1
             errorstat_OOM:count=2
             errorstat_SECRET:count=1
-            errorstat_secret:a=1,b:count=5
+            errorstat_secret_a=1,b:count=5
             latency_percentiles_usec_config|get:p50=1.003,p99.9=8.031
             """);
     Reply histograms = reply("%1 +config|get %1 +histogram_usec %2 :2 :1 :16 :3");
@@ -184,6 +184,16 @@ class MetricsTest {
     List<String> labels = names.stream().map(DisplayName::of).toList();
 
     assertThat(Set.copyOf(labels)).hasSameSizeAs(names).allMatch(label -> label.length() < 210);
+  }
+
+  @Test
+  void aNameShouldNotEndALineOfTheScrape() {
+    String groups = group(0, "a%0Db") + group(1, "a%0Cb") + group(2, "a%E2%80%A8b");
+
+    assertThat(scrape(new ReplicationMetrics(info(groups))))
+        .filteredOn(line -> line.startsWith("millrace_change_stream_pending"))
+        .hasSize(3)
+        .allMatch(line -> line.matches("\\w+\\{group=\"a\\ufffdb#\\p{XDigit}{8}\"} 1"));
   }
 
   @Test

@@ -88,6 +88,9 @@ final class Changes {
     if (quorum <= 0) {
       throw new Refusal("Quorum must be 1 or greater.");
     }
+    if (args.getFirst().chars().anyMatch(c -> c < ' ' || c == 0x7f)) {
+      throw new Refusal("Master name must not contain control characters");
+    }
     String host = args.get(1);
     int clampedQuorum = (int) Math.min(quorum, Integer.MAX_VALUE);
     Runnable add = () -> monitor(args.getFirst(), host, port, clampedQuorum, onReply);

@@ -64,6 +64,15 @@ class SentinelQueriesTest {
   }
 
   @Test
+  void shouldRefuseAMasterNameWithControlCharacters() {
+    for (String name : List.of("a\r\nb", "a\tb", "a\177")) {
+      assertThat(world.call("monitor", name, "10.0.0.5", "6379", "1"))
+          .isEqualTo(error("ERR Master name must not contain control characters"));
+    }
+    assertThat(world.sentinel.masterNames()).containsExactly("m");
+  }
+
+  @Test
   void shouldMonitorAMasterUntilItIsRemoved() {
     assertThat(world.call("monitor", "n", "10.0.0.5", "6379", "1")).isEqualTo(SentinelQueries.OK);
     assertThat(world.disk).contains(List.of("monitor", "n", "10.0.0.5", "6379", "1"));

@@ -5,6 +5,7 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.MasterPeer;
 import dev.millrace.engine.command.RunState;
 import dev.millrace.engine.command.Subscriptions;
+import dev.millrace.engine.config.ByteText;
 import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.protocol.ReplyPool;
@@ -96,7 +97,7 @@ public final class ClientDescription {
         + (outstanding > 0 ? " events=rw cmd=" : " events=r cmd=")
         + (last == null ? "NULL" : last.fullName())
         + " user="
-        + (client.master() == null ? client.user().name() : "(superuser)")
+        + (client.master() == null ? ByteText.inOneLine(client.user().name()) : "(superuser)")
         + " redir="
         + (tracking == null ? -1 : tracking.redirect())
         + " resp="

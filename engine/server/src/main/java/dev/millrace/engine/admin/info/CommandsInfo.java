@@ -74,7 +74,8 @@ public record CommandsInfo(
   private void errorStatistics(InfoWriter out) {
     statistics
         .errorsByCode()
-        .forEach((code, count) -> out.field("errorstat_" + code, "count=" + count));
+        .forEach(
+            (code, count) -> out.field("errorstat_" + InfoWriter.namePart(code), "count=" + count));
   }
 
   private void latencyStatistics(InfoWriter out) {

@@ -1,5 +1,6 @@
 package dev.millrace.engine.admin.info;
 
+import dev.millrace.engine.config.ByteText;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
@@ -36,9 +37,14 @@ public final class InfoWriter {
     text.append(name).append(':').append(value).append("\r\n");
   }
 
-  /** Writes a string field, one byte per char. */
+  /** Writes a string field, one byte per char. The value may have been chosen by a client. */
   public void field(String name, String value) {
-    text.append(name).append(':').append(value).append("\r\n");
+    text.append(name).append(':').append(ByteText.inOneLine(value)).append("\r\n");
+  }
+
+  /** Makes text that a script has chosen safe as a part of a field's name, as Redis does. */
+  static String namePart(String text) {
+    return ByteText.inOneLine(text).replace(':', '_').replace('#', '_');
   }
 
   /** Writes a boolean field as 1 or 0. */

@@ -1,5 +1,6 @@
 package dev.millrace.engine.admin.info;
 
+import dev.millrace.engine.config.ByteText;
 import dev.millrace.engine.config.Config;
 import java.nio.file.Path;
 import java.util.function.LongSupplier;
@@ -60,15 +61,15 @@ public record ServerInfo(Config config, ServerStatus server, LongSupplier clockM
     out.field("hz", config.server.hz.value());
     out.field("configured_hz", config.server.hz.value());
     out.field("lru_clock", now / 1000 & LRU_CLOCK_MAX);
-    out.field("executable", ThisProcess.EXECUTABLE);
-    out.field("config_file", file == null ? "" : file.toString());
+    out.field("executable", ByteText.of(ThisProcess.EXECUTABLE));
+    out.field("config_file", file == null ? "" : ByteText.of(file.toString()));
     out.field("io_threads_active", config.network.ioThreads.value() > 1);
     out.field("warm_up_state", server.warmUpState());
     out.field("tls_engine", server.tlsEngine());
     out.field("tls_engine_reason", server.tlsEngineReason());
     server.tlsExpiries().forEach((field, seconds) -> out.field(field, seconds.longValue()));
     if (config.server.availabilityZone.isSet()) {
-      out.field("availability_zone", config.server.availabilityZone.value());
+      out.field("availability_zone", config.server.availabilityZone.text());
     }
     if (!config.server.redisVersion.value().isRedis70()) {
       writeListeners(out);

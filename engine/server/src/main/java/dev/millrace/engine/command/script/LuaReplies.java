@@ -310,7 +310,8 @@ final class LuaReplies {
       String text = LuaValues.textUntilNul(lua, -1);
       COUNTED.get(lua, table);
       if (!LuaApi.toBoolean(lua, -1)) {
-        runner.errorReplied(text);
+        // The reply has spaces for line breaks, so its code ends at the first of either.
+        runner.errorReplied(text.replace('\r', ' ').replace('\n', ' '));
       }
       out.error(text);
       return;
