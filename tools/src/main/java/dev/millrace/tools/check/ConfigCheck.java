@@ -2,6 +2,7 @@ package dev.millrace.tools.check;
 
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.acl.AclFile;
+import dev.millrace.engine.config.ByteText;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigFileException;
 import dev.millrace.engine.config.ConfigFileException.Problem;
@@ -85,7 +86,7 @@ final class ConfigCheck {
       report.add(
           isPath ? Section.NOT_CHECKED : Section.UNSUPPORTED,
           TOPIC,
-          decoded((problem.line() > 0 ? place : "") + problem.error()));
+          ByteText.readable((problem.line() > 0 ? place : "") + problem.error()));
     }
     config.warnings().forEach(warning -> report.add(Section.DIFFERENT, "modules", warning));
     config.notices().forEach(notice -> report.add(Section.DIFFERENT, TOPIC, notice));
@@ -112,15 +113,14 @@ final class ConfigCheck {
     if (!config.persistence.appendonly.isExplicit()) {
       report.add(Section.DIFFERENT, TOPIC, "appendonly is not set, and defaults to yes");
     }
-    reportAofOff(config, report);
-    if (config.persistence.appendonly.value()
-        && config.persistence.save.isExplicit()
-        && !config.persistence.save.value().isEmpty()) {
-      report.add(Section.DIFFERENT, TOPIC, "save points apply only with appendonly no");
-    }
+    reportAof(config, report);
   }
 
-  private static void reportAofOff(Config config, Report report) {
+  private static void reportAof(Config config, Report report) {
+    config
+        .persistence
+        .savePointsWarning()
+        .ifPresent(warning -> report.add(Section.DIFFERENT, TOPIC, warning));
     if (!config.persistence.appendonly.value()) {
       report.add(
           Section.DIFFERENT,
@@ -213,7 +213,7 @@ final class ConfigCheck {
       }
     }
     reportWithoutEffect(config, report);
-    reportAofOff(config, report);
+    reportAof(config, report);
     report.list(
         Section.DIFFERENT, TOPIC, "absent, which matters only if you have set them", absent);
     report.listAll(
@@ -291,7 +291,7 @@ final class ConfigCheck {
 
   /** Removes password rules, and the new name of a renamed command, from an error message. */
   static String withoutSecrets(String error) {
-    return decoded(error)
+    return ByteText.readable(error)
         .replaceAll("'([<>#!])\\S*'", "'$1...'")
         .replaceFirst("(?i)^(rename-command \\S+) \\S*:", "$1:");
   }

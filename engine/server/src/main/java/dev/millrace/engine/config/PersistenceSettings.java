@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /** Directives for the AOF, its segments, and snapshots. */
 public final class PersistenceSettings {
@@ -232,8 +233,20 @@ public final class PersistenceSettings {
     }
   }
 
+  /** The warning for save points that an operator has chosen, and that the AOF keeps idle. */
+  public Optional<String> savePointsWarning() {
+    boolean areChosen = save.isExplicit() || !save.value().equals(SavePoint.DEFAULT);
+    if (!appendonly.value() || !areChosen || save.value().isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "save points apply only with appendonly no: 'save %s' does not keep %s up to date."
+                .formatted(save.text(), dbfilename.value())
+            + " For backups, use millrace backup, or run BGSAVE before each copy of that file");
+  }
+
   private String currentDirectory() {
-    return latin(files.getPath("").toAbsolutePath().toString());
+    return ByteText.of(files.getPath("").toAbsolutePath().toString());
   }
 
   /** Resolves a relative path against the current {@code dir}, like chdir. */
@@ -242,7 +255,7 @@ public final class PersistenceSettings {
       String path = new String(text.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
       Path resolved = files.getPath(dir.value()).resolve(path).normalize();
       if (!path.isEmpty() && Files.isDirectory(resolved)) {
-        return latin(resolved.toString());
+        return ByteText.of(resolved.toString());
       }
       if (Files.exists(resolved) && !path.isEmpty()) {
         throw new ConfigException("Not a directory");
@@ -251,9 +264,5 @@ public final class PersistenceSettings {
       throw new ConfigException(FileErrors.cause(invalid));
     }
     throw new ConfigException("No such file or directory");
-  }
-
-  private static String latin(String text) {
-    return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
   }
 }

@@ -124,6 +124,7 @@ public record Startup(
       directories.deleteTemporaryFiles(config.persistence.logDirectory());
       return ofRdb(environment, config);
     }
+    config.persistence.savePointsWarning().ifPresent(LOG::warn);
     Files.createDirectories(config.persistence.directory());
     // Lock the directory first, or recovery could mistake another server's unfinished write for
     // corruption.

@@ -46,6 +46,23 @@ class ConfigLoaderTest {
   }
 
   @Test
+  void onlySavePointsThatWereSetShouldGetAWarning() throws Exception {
+    load("appendonly yes\n", "-");
+    assertThat(config.persistence.savePointsWarning()).isEmpty();
+
+    load("save 3600 1 300 100 60 10000\n", "-");
+    assertThat(config.persistence.savePointsWarning()).isPresent();
+  }
+
+  @Test
+  void anErrorShouldQuoteALineAsItWasWritten() throws Exception {
+    Path file = Files.writeString(directory.resolve("r.conf"), "größe 東京\n");
+
+    assertThatThrownBy(() -> load("", "--include", file.toString(), "--zurück", "1"))
+        .hasMessageContainingAll(">>> 'größe 東京'", ">>> 'zurück ");
+  }
+
+  @Test
   void saveLinesShouldAccumulateAndReplaceTheDefaults() throws Exception {
     load("save 900 1\nsave 300 10 60 5\n", "-");
 
