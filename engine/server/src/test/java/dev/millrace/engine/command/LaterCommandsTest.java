@@ -179,6 +179,20 @@ class LaterCommandsTest {
   }
 
   @Test
+  void increxOfANumberShouldKeepOrChangeItsExpiryAsAsked() {
+    check(
+        """
+        INCREX n EX 1 | *2 :1 :1 | SET n 1 PXAT 1700000001000
+        INCREX n | *2 :2 :1 | SET n 2 KEEPTTL
+        PTTL n | :1000 |
+        INCREX n EX 2 | *2 :3 :1 | SET n 3 PXAT 1700000002000
+        PTTL n | :2000 |
+        INCREX n PERSIST | *2 :4 :1 | SET n 4
+        PTTL n | :-1 |
+        """);
+  }
+
+  @Test
   void increxShouldRespectTheUpperBound() {
     check(
         """

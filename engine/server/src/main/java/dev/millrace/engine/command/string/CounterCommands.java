@@ -93,24 +93,27 @@ final class CounterCommands implements CommandGroup {
   }
 
   private static void add(Call call, long increment) {
-    Database database = call.database();
-    long hash = call.keyHash(1);
-    long entry = database.findForWrite(call.address(1), call.length(1), hash);
+    long entry = StringValue.findForWrite(call, 1);
     StringValue.require(entry);
     long before = entry == 0 ? 0 : number(entry);
     long after = before + increment;
     if (((before ^ after) & (increment ^ after)) < 0) {
       throw OVERFLOW;
     }
-    if (entry != 0 && Entry.isInt(entry)) {
-      database.changeLong(entry, hash, after);
-    } else {
-      database.setLong(call.address(1), call.length(1), hash, after, Database.KEEP_EXPIRY);
-    }
+    storeNumber(call, entry, after, Database.KEEP_EXPIRY);
     call.changed();
     call.keyChanged(1);
     call.notify(KeyspaceEvents.STRING, "incrby", 1);
     call.reply().integer(after);
+  }
+
+  /** Stores a number in the first key, whose entry is 0 if it is missing; in place if possible. */
+  static void storeNumber(Call call, long entry, long number, long expireAt) {
+    if (expireAt == Database.KEEP_EXPIRY && entry != 0 && Entry.isInt(entry)) {
+      call.database().changeLong(entry, call.keyHash(1), number);
+    } else {
+      call.database().setLong(call.address(1), call.length(1), call.keyHash(1), number, expireAt);
+    }
   }
 
   static long number(long entry) {

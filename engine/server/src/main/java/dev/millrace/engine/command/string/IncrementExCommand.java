@@ -117,7 +117,7 @@ final class IncrementExCommand implements CommandGroup {
       return;
     }
     boolean hadExpiry = entry != 0 && Entry.hasExpiry(entry);
-    call.database().setLong(call.address(1), call.length(1), call.keyHash(1), after, expireAt);
+    CounterCommands.storeNumber(call, entry, after, expireAt);
     Effects effect = stored(call, "incrby", expireAt, hadExpiry);
     SetCommands.endEffect(effect.argument(after), expireAt);
   }
