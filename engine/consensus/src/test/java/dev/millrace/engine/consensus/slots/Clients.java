@@ -271,6 +271,9 @@ final class Clients {
       if (isAsked && client.call("ASKING") instanceof Reply.Failure refusal) {
         return refusal;
       }
+      if (command[0].equals("GET") && draw.oneIn(2)) {
+        client.call("READONLY");
+      }
       return client.call(command);
     } catch (IOException e) {
       return new Reply.Failure("DISCONNECTED " + e.getMessage());

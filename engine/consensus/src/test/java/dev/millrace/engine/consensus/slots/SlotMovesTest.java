@@ -64,8 +64,7 @@ class SlotMovesTest {
             world,
             draw.of(List.of(1_000, 3_000, 15_000)),
             "cluster-require-full-coverage " + draw.of("yes", "no"),
-            // Lets DBSIZE run on followers. No client of this test reads their keys.
-            "consensus-stale-reads yes");
+            "consensus-follower-reads yes");
     cluster.add("a", draw.oneIn(4) ? 3 : 2);
     cluster.add("b", 2);
     if (!draw.oneIn(3)) {
