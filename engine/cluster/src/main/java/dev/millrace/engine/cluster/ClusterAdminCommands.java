@@ -49,20 +49,21 @@ final class ClusterAdminCommands {
   /** Returns the handler of a mutating subcommand, or null for any other name. */
   @Nullable CommandHandler handlerFor(String subcommand) {
     return switch (subcommand) {
-      case "addslots" -> saveThenOk(call -> changes.slots().addSlots(slots(call)));
-      case "delslots" -> saveThenOk(call -> changes.slots().deleteSlots(slots(call)));
+      case "addslots" -> commitThenOk(call -> changes.slots().addSlots(slots(call)));
+      case "delslots" -> commitThenOk(call -> changes.slots().deleteSlots(slots(call)));
       case "addslotsrange" ->
-          saveThenOk(call -> changes.slots().addSlots(SlotArguments.ranges(call, 2)));
+          commitThenOk(call -> changes.slots().addSlots(SlotArguments.ranges(call, 2)));
       case "delslotsrange" ->
-          saveThenOk(call -> changes.slots().deleteSlots(SlotArguments.ranges(call, 2)));
-      case "flushslots" -> saveThenOk(call -> changes.slots().flushSlots());
+          commitThenOk(call -> changes.slots().deleteSlots(SlotArguments.ranges(call, 2)));
+      case "flushslots" -> commitThenOk(call -> changes.slots().flushSlots());
       case "bumpepoch" -> this::bumpEpoch;
-      case "set-config-epoch" -> saveThenOk(call -> changes.slots().setEpoch(call.longArgument(2)));
+      case "set-config-epoch" ->
+          commitThenOk(call -> changes.slots().setEpoch(call.longArgument(2)));
       case "meet" -> saveThenOk(this::meet);
       case "forget" -> saveThenOk(call -> changes.forget(call.text(2)));
       case "replicate" -> saveThenOk(call -> changes.replicate(call.text(2)));
       case "failover" -> saveThenOk(this::failover);
-      case "reset" -> saveThenOk(this::reset);
+      case "reset" -> commitThenOk(this::reset);
       case "saveconfig" -> saveThenOk(call -> {});
       default -> null;
     };
@@ -90,13 +91,27 @@ final class ClusterAdminCommands {
       done.accept(call.reply());
     } else {
       Waiting waiting = Waiting.begin(clients.get(), call);
-      if (cluster.recordKeeper().isCommitted()) {
-        save(waiting, done);
-      } else {
-        whenCommitted(waiting, () -> true, () -> save(waiting, done));
-      }
+      save(waiting, done);
     }
     cluster.updateAndSave();
+  }
+
+  /** Like {@link #saveThenOk}, for a change of this node's slots or epoch. */
+  private CommandHandler commitThenOk(CommandHandler change) {
+    return call -> {
+      change.run(call);
+      replyWhenCommitted(call, ReplyWriter::ok);
+    };
+  }
+
+  private void replyWhenCommitted(Call call, Consumer<ReplyWriter> done) {
+    if (call.client().connection() == null || cluster.recordKeeper().isCommitted()) {
+      replyWhenSaved(call, done);
+    } else {
+      Waiting waiting = Waiting.begin(clients.get(), call);
+      whenCommitted(waiting, () -> true, () -> save(waiting, done));
+      cluster.updateAndSave();
+    }
   }
 
   private void save(Waiting waiting, Consumer<ReplyWriter> done) {
@@ -168,7 +183,7 @@ final class ClusterAdminCommands {
   private void bumpEpoch(Call call) {
     boolean bumped = changes.slots().bumpEpoch();
     long epoch = cluster.nodes().self().configEpoch();
-    replyWhenSaved(call, reply -> reply.simple((bumped ? "BUMPED " : "STILL ") + epoch));
+    replyWhenCommitted(call, reply -> reply.simple((bumped ? "BUMPED " : "STILL ") + epoch));
   }
 
   private void meet(Call call) {

@@ -123,8 +123,11 @@ public final class Imports {
    * Called on the shutdown thread.
    */
   public void stop() {
-    for (Map.Entry<Thread, CompletableFuture<Boolean>> running : threads.entrySet()) {
+    threads.values().removeIf(CompletableFuture::isDone);
+    if (!threads.isEmpty()) {
       server.executor().execute(() -> cancel(tasks.getFirst(), "the server is shutting down"));
+    }
+    for (Map.Entry<Thread, CompletableFuture<Boolean>> running : threads.entrySet()) {
       running.getKey().interrupt();
       try {
         boolean _ = environment.await(running.getValue(), STOP_NANOS);

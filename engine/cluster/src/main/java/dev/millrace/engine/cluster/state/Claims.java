@@ -139,7 +139,19 @@ final class Claims {
           "Node {} now owns all slots of this shard. Reconfiguring myself as its replica", master);
       roles.follow(master);
     } else {
-      lost.stream().forEach(host::drop);
+      lost.stream().forEach(slot -> giveUp(slot, master));
+    }
+  }
+
+  private void giveUp(int slot, Node master) {
+    boolean isForced = known.leader != null && master.keeping == Keeping.RECORD;
+    if (isForced && known.slots.migratingTo(slot) == master && host.keys(slot) > 0) {
+      // An operator has ended the move without a release, so these keys exist nowhere else.
+      LOG.warn("Keeping the keys left in slot {}; run redis-cli --cluster fix to move them", slot);
+      known.slots.setMigrating(slot, null);
+      known.slots.setImporting(slot, master);
+    } else {
+      host.drop(slot);
     }
   }
 

@@ -48,7 +48,7 @@ public final class FormerLeaders {
     return isEmpty() || (known.leader != null && known.leader.basis == SlotRecord.Basis.COMPLETE);
   }
 
-  boolean isEmpty() {
+  private boolean isEmpty() {
     return known.nodes.all().stream().noneMatch(this::contains);
   }
 

@@ -53,7 +53,8 @@ final class LeaderState {
 
   /** Takes slots out of the chosen entries, and drops each entry that has none left. */
   void remove(Predicate<SlotMove> chosen, BitSet slots) {
-    negotiation.replaceAll(move -> chosen.test(move) ? move.without(slots) : move);
+    negotiation.replaceAll(
+        move -> chosen.test(move) && move.slots().intersects(slots) ? move.without(slots) : move);
     negotiation.removeIf(move -> move.kind() != Kind.ANSWERED && move.slots().isEmpty());
   }
 

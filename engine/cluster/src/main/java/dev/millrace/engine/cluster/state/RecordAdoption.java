@@ -59,7 +59,7 @@ public final class RecordAdoption {
       leader.lastRequest = record.lastRequest();
       boolean isForced = record.leaderEpoch() < forcedEpoch || leaderEpoch == forcedEpoch;
       if (isCurrent(record, isForced)) {
-        adopt(record, leader, isForced);
+        adopt(record, leader);
       } else {
         LOG.info("The shard's slot record is outdated; rebuilding it from this node's table");
       }
@@ -90,7 +90,7 @@ public final class RecordAdoption {
             && record.configEpoch() >= self.shard().configEpoch);
   }
 
-  private void adopt(SlotRecord record, LeaderState leader, boolean isForced) {
+  private void adopt(SlotRecord record, LeaderState leader) {
     Node self = known.self();
     Node author = Objects.requireNonNullElse(known.nodes.find(record.author()), self);
     boolean isSuccessor = !record.author().equals(self.id()) || !self.isMaster();
@@ -104,7 +104,7 @@ public final class RecordAdoption {
     for (int slot = 0; slot < SlotTable.SLOTS; slot++) {
       Node owner = known.slots.owner(slot);
       if (record.slots().get(slot)) {
-        inherit(slot, laterOwner(slot, record, former, isForced));
+        inherit(slot, laterOwner(slot, record, former));
       } else if (owner != null
           && former.contains(owner)
           && (owner == self || leader.basis == Basis.COMPLETE || released.get(slot))) {
@@ -138,15 +138,14 @@ public final class RecordAdoption {
    * Returns the master that has taken a slot since the record was written, or null. A master that
    * keeps no record does that without asking, and so does an operator.
    */
-  private @Nullable Node laterOwner(
-      int slot, SlotRecord record, List<Node> former, boolean isForced) {
+  private @Nullable Node laterOwner(int slot, SlotRecord record, List<Node> former) {
     for (Node node : known.nodes.all()) {
       Announcement heard = node.lastClaim;
-      // The table mixes claims of different times, so only a forced takeover falls back on it.
+      // The table may combine a node's new epoch with its old slots; a packet cannot.
       boolean isLater =
-          heard != null
+          heard != null && node.keeping == Node.Keeping.RECORD
               ? heard.configEpoch() > record.configEpoch() && heard.slots().get(slot)
-              : isForced && known.slots.claimant(slot, record.configEpoch()) == node;
+              : known.slots.claimant(slot, record.configEpoch()) == node;
       if (isLater && !former.contains(node) && !known.sharesGroupWith(node)) {
         return node;
       }

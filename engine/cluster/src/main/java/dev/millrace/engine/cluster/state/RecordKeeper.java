@@ -138,10 +138,11 @@ public final class RecordKeeper {
     leader.remove(_ -> true, known.self().slots);
     leader.basis = basisOf(leader);
     SlotRecord record = current(leader);
+    boolean isUrgent = sender.takeBroadcastWanted();
     if (!record.equals(written)) {
       written = record;
       long number = ++writtenCount;
-      store.append(record.text(), () -> committed(leader, record, number));
+      store.append(record.text(), () -> committed(leader, record, number, isUrgent));
     }
   }
 
@@ -157,7 +158,7 @@ public final class RecordKeeper {
     return formerLeaders.areAccountedFor() ? Basis.COMPLETE : Basis.PARTIAL;
   }
 
-  private void committed(LeaderState leader, SlotRecord record, long number) {
+  private void committed(LeaderState leader, SlotRecord record, long number, boolean isUrgent) {
     if (leader != known.leader) {
       return;
     }
@@ -168,10 +169,14 @@ public final class RecordKeeper {
     if (before == null || before.configEpoch() != record.configEpoch()) {
       // A node that restarts with an earlier role or epoch is taken for a restored one.
       durable.saveBeforeSending();
-      sender.broadcastPong();
-    } else if (!before.slots().equals(record.slots())
+    }
+    // As in Redis, ADDSLOTS and BUMPEPOCH wait for the next PING. Meanwhile redis-cli --cluster fix
+    // rescues the former owner's keys.
+    if (before == null
+        || isUrgent
+        || before.slots().stream().anyMatch(slot -> !record.slots().get(slot))
         || !before.negotiation().equals(record.negotiation())) {
-      sender.broadcastPong();
+      sender.broadcastCommitted();
     }
     durable.run();
   }

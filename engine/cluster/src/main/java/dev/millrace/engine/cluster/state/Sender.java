@@ -33,6 +33,7 @@ final class Sender {
   private boolean isOk;
 
   private boolean isPaused;
+  private boolean isBroadcastWanted;
 
   Sender(
       World world,
@@ -110,8 +111,20 @@ final class Sender {
     send(link, type, encode(type, body, false, address));
   }
 
-  /** Broadcasts this node's current state in a PONG. */
+  /** Broadcasts this node's current state in a PONG. With voters, also after its commit. */
   void broadcastPong() {
+    isBroadcastWanted = true;
+    broadcastCommitted();
+  }
+
+  /** Whether {@link #broadcastPong} has been called since the last call of this method. */
+  boolean takeBroadcastWanted() {
+    boolean wasWanted = isBroadcastWanted;
+    isBroadcastWanted = false;
+    return wasWanted;
+  }
+
+  void broadcastCommitted() {
     for (Node node : known.nodes.all()) {
       sendPong(node);
     }

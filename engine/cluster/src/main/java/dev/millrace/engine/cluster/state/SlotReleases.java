@@ -107,8 +107,18 @@ public final class SlotReleases {
       host.drop(slot);
     }
     leader.remove(move -> move.kind() == Kind.RELEASED, slots);
-    leader.negotiation.add(
-        new SlotMove(Kind.RELEASED, slots, Peer.of(target), request, known.self().configEpoch));
+    long epoch = known.self().configEpoch;
+    // A script may assign thousands of slots without a request.
+    BitSet all = (BitSet) slots.clone();
+    for (SlotMove earlier : leader.moves(Kind.RELEASED::equals)) {
+      if (earlier.request() == request
+          && earlier.position() == epoch
+          && earlier.peer().is(target)) {
+        all.or(earlier.slots());
+        leader.negotiation.remove(earlier);
+      }
+    }
+    leader.negotiation.add(new SlotMove(Kind.RELEASED, all, Peer.of(target), request, epoch));
     durable.changed();
   }
 

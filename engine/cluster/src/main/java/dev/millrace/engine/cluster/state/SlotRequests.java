@@ -3,6 +3,7 @@ package dev.millrace.engine.cluster.state;
 import dev.millrace.engine.cluster.state.SlotMove.Kind;
 import dev.millrace.engine.cluster.state.SlotMove.Peer;
 import dev.millrace.engine.cluster.wire.Header;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
@@ -28,6 +29,8 @@ import org.slf4j.LoggerFactory;
 public final class SlotRequests {
   private static final Logger LOG = LoggerFactory.getLogger(SlotRequests.class);
 
+  private record Awaited(BitSet slots, long untilMillis) {}
+
   private final World world;
   private final Host host;
   private final ClusterView known;
@@ -36,9 +39,8 @@ public final class SlotRequests {
   private final RecordKeeper keeper;
 
   /** The requested slots whose clients wait here, instead of being sent back to the source. */
-  private final BitSet awaited = new BitSet();
+  private final List<Awaited> awaited = new ArrayList<>();
 
-  private long awaitedUntilMillis;
   private Runnable resumeClients = () -> {};
 
   SlotRequests(
@@ -77,7 +79,12 @@ public final class SlotRequests {
 
   /** Whether the commands of a slot should wait, because it is about to be owned by this node. */
   public boolean awaits(int slot) {
-    return awaited.get(slot);
+    for (int i = 0; i < awaited.size(); i++) {
+      if (awaited.get(i).slots.get(slot)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Asks for an IMPORTING slot, unless that has been done. */
@@ -98,8 +105,7 @@ public final class SlotRequests {
     LeaderState leader = Objects.requireNonNull(known.leader);
     leader.negotiation.add(
         new SlotMove(kind, slots, Peer.of(source), ++leader.lastRequest, position));
-    awaited.or(slots);
-    awaitedUntilMillis = world.now() + Handoffs.PAUSE_MILLIS_MAX;
+    awaited.add(new Awaited(slots, world.now() + Handoffs.PAUSE_MILLIS_MAX));
     keeper.changed();
   }
 
@@ -160,7 +166,7 @@ public final class SlotRequests {
     if (!granted.isEmpty()) {
       take(granted, request.kind(), source.configEpoch());
     }
-    awaited.andNot(request.slots());
+    awaited.removeIf(each -> each.slots.intersects(request.slots()));
     resumeClients.run();
   }
 
@@ -188,8 +194,7 @@ public final class SlotRequests {
   /** Called ten times a second. */
   void tick() {
     LeaderState leader = known.leader;
-    if (awaitsAny() && (leader == null || world.now() >= awaitedUntilMillis)) {
-      awaited.clear();
+    if (awaited.removeIf(each -> leader == null || world.now() >= each.untilMillis)) {
       resumeClients.run();
     }
     if (leader == null) {

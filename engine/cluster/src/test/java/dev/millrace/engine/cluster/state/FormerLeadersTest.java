@@ -65,9 +65,9 @@ class FormerLeadersTest {
   @Test
   void onlyAMasterOfTheSameGroupShouldCount() {
     assertThat(leaders.contains(source)).isFalse();
-    assertThat(leaders.isEmpty()).isFalse();
+    assertThat(leaders.areAccountedFor()).isFalse();
     member.roles.markReplica(former, member.self);
-    assertThat(leaders.isEmpty()).isTrue();
+    assertThat(leaders.areAccountedFor()).isTrue();
   }
 
   @Test

@@ -152,6 +152,48 @@ class SlotStoriesTest {
     }
   }
 
+  /** These are the commands of redis-cli --cluster fix if the target has most of the keys. */
+  @Test
+  void l5_aSourceShouldKeepItsKeysIfAnOperatorGivesTheSlotToTheTargetByForce() {
+    play(story -> {
+      story.moveHalf();
+      Service source = story.source.leader();
+      Service target = story.target.leader();
+      String id = story.cluster.idOf(target);
+      for (String order : List.of("SETSLOT %d STABLE", "DELSLOTS %d", "ADDSLOTS %d", "BUMPEPOCH")) {
+        story.cluster.require(target, "CLUSTER " + order.replace("%d", "" + story.slot));
+      }
+      story.cluster.awaitHealthy();
+      story.cluster.require(source, "CLUSTER DELSLOTS " + story.slot);
+      story.cluster.require(source, "CLUSTER SETSLOT " + story.slot + " NODE " + id);
+      story.cluster.require(source, "CLUSTER SETSLOT " + story.slot + " IMPORTING " + id);
+      assertThat(story.mover.moveKeys(story.slot, story.source, story.target, 9)).isTrue();
+      story.cluster.require(source, "CLUSTER SETSLOT " + story.slot + " STABLE");
+    });
+  }
+
+  @Test
+  void theRunbookShouldFinishAMoveWhoseSourceIsLost() {
+    World.run(
+        1,
+        world -> {
+          Story story = new Story(world);
+          story.moveAllKeys();
+          story.source.nodes().forEach(Service::kill);
+          assertThat(story.assignOn(story.target)).isFalse();
+          story.cluster.all.remove(story.source);
+          for (Service node : story.cluster.nodes()) {
+            for (Service lost : story.source.nodes()) {
+              story.cluster.order(node, "CLUSTER FORGET " + story.cluster.idOf(lost));
+            }
+          }
+          story.cluster.require(story.target.leader(), "CLUSTER ADDSLOTSRANGE 0 5460");
+          story.settle();
+          assertThat(story.mover.importSlots(List.of(story.slot), story.plain)).isTrue();
+          story.settle();
+        });
+  }
+
   @Test
   void aMoveShouldNotNeedTheVoters() {
     play(story -> {
@@ -177,6 +219,19 @@ class SlotStoriesTest {
       story.faults.strike(Blow.KILL_LEADER, story.source, OUTAGE);
       story.settle();
       assertThat(story.cluster.ownerOf(story.slot)).isEqualTo(story.plain);
+    });
+  }
+
+  @Test
+  void l5_aSuccessorShouldBelieveItsFileAboutAClaimOfAMasterWithoutVoters() {
+    play(story -> {
+      story.moveAllKeys(story.plain);
+      Duration cut = Duration.ofSeconds(25);
+      story.faults.begin(Cut.LEADER_FROM_BUS, story.source, cut);
+      story.mover.setSlot(Step.ASSIGN_FIRST, story.plain, story.slot, "NODE", story.plain);
+      story.world.sleep(Duration.ofMillis(200));
+      story.faults.begin(Cut.FOLLOWERS_FROM_BUS, story.source, cut);
+      story.faults.strike(Blow.REWRITE_AND_CRASH_ALL, story.source, OUTAGE);
     });
   }
 

@@ -211,7 +211,8 @@ public final class MigrateCommand implements CommandGroup {
     long[] hashes = IntStream.rangeClosed(firstKey, lastKey).mapToLong(call::keyHash).toArray();
     clients.pauses().migratingKeys().lock(call.keyspace(), hashes);
     commit.await(isCommitted -> {
-      if (isCommitted && clients.demotions() == running.demotions()) {
+      // A leader that cannot commit disconnects its clients, who may then end the move.
+      if (isCommitted && clients.demotions() == running.demotions() && !running.caller().isOver()) {
         send(running, exchange);
       } else {
         exchange.close();
