@@ -19,6 +19,7 @@ import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.KeyWait;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.following.link.MasterCheck;
 import dev.millrace.engine.pipeline.SlotCheck;
 import dev.millrace.engine.plugin.Membership;
@@ -106,8 +107,10 @@ final class ClusterNode implements Membership, AutoCloseable {
         new ClusterQueries(config, cluster, endpoints, () -> server().keyspace().slots(), host);
     adminCommands = new ClusterAdminCommands(cluster, () -> server().clients());
     Node master = cluster.nodes().self().master();
-    if (master != null && master.address().port() != 0 && !config.consensus.isOn()) {
-      config.replication.replicaof.value(settings.replicationAddress(master.address()));
+    if (master != null && !config.consensus.isOn()) {
+      ReplicaOf address = settings.replicationAddress(master.address());
+      boolean isKnown = address.isSet() && address.port() != 0;
+      config.replication.replicaof.value(isKnown ? address : ReplicaOf.PENDING_ELECTION);
     }
   }
 

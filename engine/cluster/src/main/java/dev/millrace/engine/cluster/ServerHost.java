@@ -90,7 +90,9 @@ final class ServerHost implements Host {
 
   @Override
   public boolean isFollowing() {
-    return isLedByVoters() || server().role().isReplica();
+    Role role = server().role();
+    return isLedByVoters()
+        || (role.isReplica() && !role.master().equals(ReplicaOf.PENDING_ELECTION));
   }
 
   @Override

@@ -13,7 +13,10 @@ public record ReplicaOf(String host, int port) {
   /** No master. */
   public static final ReplicaOf NO_ONE = new ReplicaOf("", 0);
 
-  /** A dummy master address, used until the voters elect a leader. No connection is attempted. */
+  /**
+   * A dummy master address, used until the voters elect a leader or a cluster replica learns its
+   * master's address. No connection is attempted.
+   */
   public static final ReplicaOf PENDING_ELECTION = new ReplicaOf("?", 0);
 
   /** Parses the output of {@link #text}; returns null if it is not a valid host:port. */

@@ -300,6 +300,11 @@ public final class Following implements AutoCloseable {
     role.recovered();
   }
 
+  /** Called before the first client is served. A replica then reports a link that is down. */
+  public void beforeLoad() {
+    role.beforeLoad();
+  }
+
   /**
    * Called after the dataset is loaded. Starts replicating from the configured master, if any.
    *

@@ -22,7 +22,6 @@ import dev.millrace.engine.promotion.PromotionRequest;
 import dev.millrace.engine.promotion.PromotionRequest.Kind;
 import dev.millrace.engine.promotion.PromotionRequest.Mechanism;
 import dev.millrace.engine.promotion.PromotionRule;
-import dev.millrace.engine.replication.Role;
 import java.util.function.LongSupplier;
 
 /**
@@ -65,8 +64,8 @@ final class MasterFacts {
   }
 
   /** Writes the fields that only a replica has. */
-  void write(InfoWriter out, Role role) {
-    MasterLink link = current.get();
+  void write(InfoWriter out, ReplicaRole role) {
+    MasterLink link = role.link();
     if (link == null) {
       return;
     }

@@ -44,6 +44,12 @@ final class ReplicaRole implements Role {
 
   private final Following.Listeners listeners;
 
+  /**
+   * Stands for the link while the start loads the dataset. It never connects and is not the {@link
+   * CurrentLink}, so that nothing acts on a dataset that is only partly loaded.
+   */
+  private @Nullable MasterLink linkDuringLoad;
+
   /** Starts in the master role. */
   ReplicaRole(
       ReplicationSettings settings,
@@ -84,9 +90,16 @@ final class ReplicaRole implements Role {
     condition.replaced(skipsSync ? Origin.NO_KEYS : Origin.ALL_KEYS);
   }
 
+  /** Shows the configured role from now on, although {@link #follow} must wait for the dataset. */
+  void beforeLoad() {
+    if (master().isSet()) {
+      linkDuringLoad = links.to(master());
+    }
+  }
+
   @Override
   public @Nullable MasterLink link() {
-    return link.get();
+    return linkDuringLoad != null ? linkDuringLoad : link.get();
   }
 
   @Override
@@ -109,6 +122,7 @@ final class ReplicaRole implements Role {
     stream.becomeReplica();
     queue.restart();
 
+    linkDuringLoad = null;
     link.set(started);
     listeners.roleChanged().run();
     if (master.equals(ReplicaOf.PENDING_ELECTION)) {
@@ -195,7 +209,7 @@ final class ReplicaRole implements Role {
   }
 
   private long linkDownMillis() {
-    MasterLink open = link.get();
+    MasterLink open = link();
     if (open == null) {
       return 0;
     }

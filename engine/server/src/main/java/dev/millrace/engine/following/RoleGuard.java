@@ -35,7 +35,9 @@ public final class RoleGuard implements Gatekeeper {
 
   @Override
   public @Nullable String refusal(Command command, Context asked) {
-    String refusal = link.isSet() ? replicaRefusal(command) : null;
+    // A replica has no link while the start loads its dataset.
+    boolean isReplica = link.isSet() || settings.replicaof.value().isSet();
+    String refusal = isReplica ? replicaRefusal(command) : null;
     return refusal != null ? refusal : loadingRefusal(command);
   }
 

@@ -217,8 +217,7 @@ public final class MasterSide implements AutoCloseable {
   }
 
   private StreamPosition position(Role role, long askedOffset) {
-    // A server without a master link is normally a master. But while the dataset is loading, the
-    // server may be a replica that has not created its link yet.
+    // A master that is loading cannot vouch for its offset yet.
     return !role.isReplica() && !core.loading().isInProgress()
         ? lags.position(askedOffset)
         : role.age().position(replication.history().id(), replication.offset(), askedOffset);

@@ -178,9 +178,7 @@ final class ReplicationFacts implements ReplicationStatus {
     out.field("repl_transfer_microseconds", sent.transferNanos() / 1000);
     out.field("repl_demotions", sent.demotions());
     if (!isReplica()) {
-      // A replica has no link while it loads its dataset.
-      Coverage coverage = role.master().isSet() ? Coverage.UNKNOWN : Coverage.COMPLETE;
-      coverage.write(out, Coverage.FetchState.NONE);
+      Coverage.COMPLETE.write(out, Coverage.FetchState.NONE);
     }
     absences.writeInfo(out, clockMillis.getAsLong());
     ResyncAudit.Entry last = replication.audit().last();

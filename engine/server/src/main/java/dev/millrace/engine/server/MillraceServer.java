@@ -97,7 +97,7 @@ public final class MillraceServer {
               () -> Runtime.getRuntime().halt(1),
               () -> new Thread(() -> System.exit(0), "exit").start());
       CurrentLink link = server.link();
-      process.showRole(link::isSet);
+      process.showRole(() -> config.replication.replicaof.value().isSet());
       Runtime.getRuntime()
           .addShutdownHook(new Thread(new ShutdownHook(server, process), "shutdown"));
       server.stopSignals().install();

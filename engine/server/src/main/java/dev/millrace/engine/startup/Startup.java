@@ -106,6 +106,7 @@ public record Startup(
       storage.lifeCycle().resume(log);
       following.recovered();
     }
+    following.beforeLoad();
     return new StartLoading(core, this, storage, following, pausedExpiry, serveOthers);
   }
 

@@ -188,12 +188,14 @@ public final class HistoryFetch implements Periodic {
 
   /** Writes the INFO fields of a replica. */
   public void write(InfoWriter out) {
-    if (!link.isSet()) {
-      return;
+    if (link.isSet()) {
+      Coverage coverage = coverage();
+      FetchState idle = reasonToIdle(coverage);
+      coverage.write(out, idle != null ? idle : state);
+    } else if (config.replication.replicaof.value().isSet()) {
+      // The start is still loading the dataset.
+      Coverage.UNKNOWN.write(out, FetchState.NONE);
     }
-    Coverage coverage = coverage();
-    FetchState idle = reasonToIdle(coverage);
-    coverage.write(out, idle != null ? idle : state);
   }
 
   /** Ends a running fetch without waiting for it. */
