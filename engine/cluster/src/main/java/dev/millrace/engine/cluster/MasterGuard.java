@@ -1,7 +1,5 @@
 package dev.millrace.engine.cluster;
 
-import dev.millrace.backlog.DivergencePoint;
-import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.cluster.state.Cluster;
 import dev.millrace.engine.cluster.state.MasterData.Finding;
 import dev.millrace.engine.cluster.state.Node;
@@ -9,15 +7,18 @@ import dev.millrace.engine.cluster.state.SlotTable;
 import dev.millrace.engine.following.link.MasterCheck;
 import dev.millrace.engine.following.link.MasterConnection;
 import dev.millrace.engine.following.link.MasterHistory;
+import dev.millrace.engine.following.link.StreamTail;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.plugin.PluginContext;
+import dev.millrace.engine.promotion.LostDataRule;
+import dev.millrace.engine.promotion.LostDataRule.Dataset;
+import dev.millrace.engine.replication.Replication;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Stops a cluster replica from syncing in two cases: a different node now has the master's address,
@@ -29,60 +30,62 @@ import org.jspecify.annotations.Nullable;
 record MasterGuard(Cluster cluster, PluginContext server) implements MasterCheck {
   private static final int INFO_BYTES_MAX = 1 << 20;
   private static final Pattern KEYS = Pattern.compile("db0:keys=(\\d{1,18})");
+  private static final Pattern SAVES = Pattern.compile("\nrepl_keep_replaced_datasets:[1-9]");
 
   /**
    * A summary of the data that this replica holds, for comparison with its master.
    *
-   * @param keys how many keys this replica has in the master's slots
+   * @param dataset counts only the keys in the master's slots
    */
-  record LocalData(
-      String masterId, boolean hasSlots, ReplicationHistory history, long offset, long keys) {
-    /**
-     * Determines whether the master has lost data. If the master and this replica share a
-     * replication history, compares their offsets, and otherwise their key counts. An unrelated
-     * history alone does not prove a loss, because stock Redis starts a new history after loading
-     * its AOF.
-     */
+  record LocalData(String masterId, boolean hasSlots, Dataset dataset, StreamTail tail) {
+    /** The cluster's table: what each finding of the {@link LostDataRule} means to a replica. */
     Finding compare(MasterHistory master, MasterInfo info) {
       if (master.isReplica()) {
         return Finding.INCONCLUSIVE;
       }
-      boolean isBehind = master.offset() < offset;
-      return switch (master.successionOf(history, offset)) {
+      LostDataRule.Finding found = find(master, info);
+      if (!tail.hasWritesAfter(found.sharedOffset())) {
+        return Finding.INTACT;
+      }
+      // An election would discard the writes of such a master for good.
+      boolean hasUnsavedWrites = master.offset() > found.sharedOffset() && !info.savesDiscarded;
+      boolean isBlank =
+          info.isMillrace
+              && info.keys == 0
+              && master.offset() == 0
+              && master.history().earlier().isEmpty();
+      return switch (found.relation()) {
         case CONTINUES -> Finding.INTACT;
-        case OLDER -> isBehind ? Finding.BEHIND : Finding.DIVERGED;
-        case BRANCHED -> isBehind ? Finding.EMPTIED : Finding.DIVERGED;
-        case UNRELATED -> compareKeys(master, info);
+        case OLDER, ANCESTOR ->
+            !found.isBehind()
+                ? Finding.DIVERGED
+                : hasUnsavedWrites ? Finding.EMPTIED : Finding.BEHIND;
+        case BRANCHED, SIBLING -> found.isBehind() ? Finding.EMPTIED : Finding.DIVERGED;
+        case UNRELATED ->
+            !found.hasFewKeys() ? Finding.INCONCLUSIVE : isBlank ? Finding.BLANK : Finding.EMPTIED;
       };
     }
 
-    private Finding compareKeys(MasterHistory master, MasterInfo info) {
-      if (info.keys() * 2 >= keys) {
-        return Finding.INCONCLUSIVE;
-      }
-      boolean isUnused = master.offset() == 0 && master.history().earlier().isEmpty();
-      return info.isMillrace() && info.keys() == 0 && isUnused ? Finding.BLANK : Finding.EMPTIED;
-    }
-
-    @Nullable DivergencePoint forkFrom(MasterHistory master) {
-      return DivergencePoint.of(history, offset, master.history(), master.offset());
+    LostDataRule.Finding find(MasterHistory master, MasterInfo info) {
+      return LostDataRule.find(master.dataset(info.keys), dataset);
     }
   }
 
   /** What the master's INFO says about its dataset. */
-  record MasterInfo(long keys, boolean isMillrace, boolean isLoading) {
+  record MasterInfo(long keys, boolean isMillrace, boolean savesDiscarded, boolean isLoading) {
     static MasterInfo parse(String info) {
       Matcher keys = KEYS.matcher(info);
       return new MasterInfo(
           keys.find() ? Long.parseLong(keys.group(1)) : 0,
           info.contains("\nmillrace_version:"),
+          SAVES.matcher(info).find(),
           info.contains("\nloading:1"));
     }
   }
 
   @Override
   public boolean areKeysOfAnotherMaster() {
-    return local().map(local -> local.keys == 0).orElse(false);
+    return local().map(local -> local.dataset.keys() == 0).orElse(false);
   }
 
   @Override
@@ -106,7 +109,7 @@ record MasterGuard(Cluster cluster, PluginContext server) implements MasterCheck
             "the master "
                 + executor.call(cluster.masterData()::describeFinding)
                 + "; this replica keeps its "
-                + local.keys
+                + local.dataset.keys()
                 + " keys. CLUSTER FAILOVER FORCE promotes it, CLUSTER REPLICATE "
                 + local.masterId
                 + " discards them");
@@ -132,13 +135,13 @@ record MasterGuard(Cluster cluster, PluginContext server) implements MasterCheck
             .filter(slot -> cluster.slots().owner(slot) == master)
             .mapToLong(slot -> server.keyspace().slots().keys(slot))
             .sum();
+    Replication own = server.replication();
     return Optional.of(
         new LocalData(
             master.id(),
             master.hasSlots(),
-            server.replication().history(),
-            server.replication().offset(),
-            keys));
+            new Dataset(own.history(), own.offset(), keys),
+            new StreamTail(own.writesEnd(), own.segments())));
   }
 
   private static void requireIdentity(MasterConnection master, String expected) throws IOException {
@@ -167,15 +170,11 @@ record MasterGuard(Cluster cluster, PluginContext server) implements MasterCheck
     if (history == null || info == null) {
       return Finding.INCONCLUSIVE;
     }
-    DivergencePoint fork = local.forkFrom(history);
-    if (fork == null && local.keys > 0 && executor.call(cluster.masterData()::mayHaveLeftShard)) {
+    if (local.find(history, info).sharedOffset() <= 0
+        && local.dataset.keys() > 0
+        && executor.call(cluster.masterData()::mayHaveLeftShard)) {
       throw new IOException(
           "the master has an unrelated history, and has not claimed the slots of this replica's keys on the cluster bus; see cluster_fault in CLUSTER INFO");
-    }
-    if (fork != null
-        && fork.offset() < local.offset
-        && StreamTail.isIdle(server.replication().segments(), fork.offset(), local.offset)) {
-      return Finding.INTACT;
     }
     return local.compare(history, info);
   }

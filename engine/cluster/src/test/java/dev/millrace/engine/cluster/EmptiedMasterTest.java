@@ -10,9 +10,11 @@ import dev.millrace.engine.simulation.machine.Service;
 import dev.millrace.engine.simulation.machine.World;
 import java.nio.file.FileSystem;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -235,6 +237,75 @@ class EmptiedMasterTest {
   }
 
   @Test
+  void l5_aMasterWithOlderDataSavesItsNewWritesWhenAReplicaThatWasAwayReplacesIt() {
+    play(
+        3,
+        3,
+        shard -> {
+          shard.restartMasterFromAnOlderDumpWhileReplicaIsAway();
+          shard.comeBack(Absence.STOPPED);
+
+          shard.assertReplicaTakesOver();
+          assertThat(shard.logOfMaster).anyMatch(line -> line.contains("the 31 keys"));
+        });
+  }
+
+  @Test
+  void l5_aReplicaThatWasAwayDoesNotReplaceAMasterThatLikeRedisWouldNotSaveItsNewWrites() {
+    play(
+        3,
+        3,
+        shard -> {
+          shard.restartMasterFromAnOlderDumpWhileReplicaIsAway();
+          shard.order(shard.master, "CONFIG SET repl-keep-replaced-datasets 0");
+          shard.comeBack(Absence.STOPPED);
+
+          shard.assertReplicaWaitsForTheOperator();
+          assertThat(text(shard.master, "GET {a}order")).isEqualTo("1");
+        });
+  }
+
+  @Test
+  void aReplicaFollowsAMasterThatHasLostOnlyPingsEvenAfterItsOwnRestart() {
+    play(
+        3,
+        3,
+        shard -> {
+          shard.saveMasterForLastTime();
+          shard.sleep(25);
+          shard.leave(Absence.STOPPED);
+          shard.master.kill();
+          shard.master.start();
+          shard.comeBack(Absence.STOPPED);
+
+          shard.world.await("the sync", LIMIT, () -> Shard.isLinkUp(shard.replica));
+          assertThat(shard.logOfReplica).noneMatch(line -> line.contains("refusing to sync"));
+        });
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aReplicaThatIsLoadingShowsItsRoleEvenIfItLacksItsMastersAddress(boolean lacksAddress) {
+    play(
+        3,
+        3,
+        shard -> {
+          shard.order(shard.replica, "CONFIG SET key-load-delay 200000");
+          shard.order(shard.replica, "CONFIG REWRITE");
+          shard.leave(Absence.STOPPED);
+          if (lacksAddress) {
+            shard.eraseMastersAddress();
+          }
+          shard.replica.start();
+          shard.sleep(2);
+
+          assertThat(shard.replica.call("INFO").toString())
+              .contains("\nloading:1", "\nrole:slave", "\nmaster_link_status:down");
+          shard.world.await("the sync", LIMIT, () -> Shard.isLinkUp(shard.replica));
+        });
+  }
+
+  @Test
   void aReplicaThatMovesToAnotherShardSavesNothing() {
     play(
         3,
@@ -342,6 +413,32 @@ class EmptiedMasterTest {
             to.getPath("/data/dump.rdb"), Files.readAllBytes(from.getPath("/data/dump.rdb")));
       }
       master.start();
+    }
+
+    void saveMasterForLastTime() throws Exception {
+      master.call("CONFIG", "SET", "appendonly", "no", "save", "3600 1");
+      order(master, "CONFIG REWRITE");
+      order(master, "SAVE");
+    }
+
+    /** The master then writes less than it has lost, and so stays behind the replica. */
+    void restartMasterFromAnOlderDumpWhileReplicaIsAway() throws Exception {
+      saveMasterForLastTime();
+      order(master, "SET {a}job:0 " + "x".repeat(500));
+      sleep(1);
+      leave(Absence.STOPPED);
+      master.kill();
+      master.start();
+      order(master, "SET {a}order 1");
+      sleep(12);
+    }
+
+    void eraseMastersAddress() throws Exception {
+      try (FileSystem files = replica.disk.mount()) {
+        Path file = files.getPath("/etc/nodes.conf");
+        String address = Pattern.quote(" " + master.host.address()) + ":\\d+@\\d+(\\S* master)";
+        Files.writeString(file, Files.readString(file).replaceFirst(address, " :0@0$1,noaddr"));
+      }
     }
 
     void leave(Absence absence) throws Exception {

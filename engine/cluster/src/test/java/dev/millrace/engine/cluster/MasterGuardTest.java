@@ -7,6 +7,8 @@ import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.cluster.MasterGuard.MasterInfo;
 import dev.millrace.engine.cluster.state.MasterData.Finding;
 import dev.millrace.engine.following.link.MasterHistory;
+import dev.millrace.engine.following.link.StreamTail;
+import dev.millrace.engine.promotion.LostDataRule.Dataset;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
@@ -16,11 +18,16 @@ class MasterGuardTest {
   private final ReplicationHistory other =
       ReplicationHistory.ofMaster(ReplicationId.random(random));
   private final ReplicationHistory restarted = ours.fork(ReplicationId.random(random), 900);
-  private final MasterGuard.LocalData held = new MasterGuard.LocalData("m", true, ours, 1_000, 100);
+  private final MasterGuard.LocalData held = holding(1_000);
+
+  private MasterGuard.LocalData holding(long writesEnd) {
+    return new MasterGuard.LocalData(
+        "m", true, new Dataset(ours, 1_000, 100), new StreamTail(writesEnd, null));
+  }
 
   private Finding compare(ReplicationHistory master, long offset, long keys) {
     return held.compare(
-        new MasterHistory(master, 0, offset, false), new MasterInfo(keys, false, false));
+        new MasterHistory(master, 0, offset, false), new MasterInfo(keys, false, true, false));
   }
 
   @Test
@@ -56,10 +63,23 @@ class MasterGuardTest {
 
   @Test
   void shouldNotReportDataLossIfOnlyPingsAreMissing() {
-    String ping = "*1\r\n$4\r\nPING\r\n";
+    MasterHistory master = new MasterHistory(restarted, 0, 900, false);
+    MasterInfo info = new MasterInfo(100, true, true, false);
 
-    assertThat(StreamTail.isIdle(ping + ping)).isTrue();
-    assertThat(StreamTail.isIdle(ping + "*2\r\n$3\r\nDEL\r\n$14\r\n" + ping + "\r\n")).isFalse();
+    assertThat(holding(900).compare(master, info)).isEqualTo(Finding.INTACT);
+    assertThat(holding(901).compare(master, info)).isEqualTo(Finding.BEHIND);
+  }
+
+  @Test
+  void aLowerOffsetAloneDoesNotReplaceAMasterThatWouldNotSaveItsNewWrites() {
+    MasterInfo stock = MasterInfo.parse("# Server\r\nredis_version:8\r\n");
+    MasterInfo saving = MasterInfo.parse("# Replication\r\nrepl_keep_replaced_datasets:3\r\n");
+    MasterHistory unchanged = new MasterHistory(restarted, 0, 900, false);
+    MasterHistory written = new MasterHistory(restarted, 0, 950, false);
+
+    assertThat(held.compare(written, stock)).isEqualTo(Finding.EMPTIED);
+    assertThat(held.compare(written, saving)).isEqualTo(Finding.BEHIND);
+    assertThat(held.compare(unchanged, stock)).isEqualTo(Finding.BEHIND);
   }
 
   @Test
@@ -77,7 +97,8 @@ class MasterGuardTest {
     assertThat(held.compare(fresh, millrace)).isEqualTo(Finding.BLANK);
     assertThat(held.compare(fresh, stock)).isEqualTo(Finding.EMPTIED);
     assertThat(held.compare(drained, millrace)).isEqualTo(Finding.EMPTIED);
-    assertThat(held.compare(fresh, new MasterInfo(1, true, false))).isEqualTo(Finding.EMPTIED);
+    assertThat(held.compare(fresh, new MasterInfo(1, true, true, false)))
+        .isEqualTo(Finding.EMPTIED);
   }
 
   @Test

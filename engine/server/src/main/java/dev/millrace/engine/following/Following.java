@@ -263,7 +263,8 @@ public final class Following implements AutoCloseable {
             aof,
             rollbackProgress,
             new SecondDatasetRoom(SystemMemory.CURRENT::availableBytes));
-    SyncSpace space = new SyncSpace(aof, new ReplacedFiles(config.persistence::rdbFile));
+    SyncSpace space =
+        new SyncSpace(storage, new ReplacedFiles(config.persistence::rdbFile), executor);
     return new LinkFollower(
         config.replication,
         ownership,

@@ -156,13 +156,14 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   public MasterLink.Copy beginFullSync(
       MasterLink from, ReplicationId id, BasePart start, BaseTrailer trailer)
       throws IOException, InterruptedException {
-    return fullSyncs.begin(from, vetting.beforeFullSync(from, id), start, trailer);
+    MasterHistory master = vetting.beforeFullSync(from, id, start.missingBytes());
+    return fullSyncs.begin(from, master, start, trailer);
   }
 
   @Override
   public MasterLink.Copy startFullSync(MasterLink from, ReplicationId id, long offset, long bytes)
       throws IOException, InterruptedException {
-    MasterHistory master = vetting.beforeFullSync(from, id);
+    MasterHistory master = vetting.beforeFullSync(from, id, bytes);
     return fullSyncs.begin(
         new FullSyncOffer(from, master, offset, bytes, vetting.stockFactsOf(from)));
   }

@@ -7,6 +7,7 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.persistence.AofLifeCycle.Change;
 import dev.millrace.engine.persistence.AofLifeCycle.Purpose;
+import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.snapshot.SnapshotOutcome.Result;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,7 +22,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Does the I/O of a {@link Change} that starts a new AOF or replaces the current one.
  *
- * <p>Threads: called by the executor. Success or failure is reported on the executor too.
+ * <p>Threads: called by the executor, unless noted otherwise. Success or failure is reported on the
+ * executor too.
  */
 final class AofCreator {
 
@@ -95,15 +97,7 @@ final class AofCreator {
   /** Opens the new AOF and starts its journal. Returns an error message, or null on success. */
   private @Nullable String open(
       Change change, Purpose purpose, LogLocations.StartPoint startPoint, boolean isOnDisk) {
-    while (!change.hasJournalEnded()) {
-      if (aof.state().isWaiting()) {
-        // The old AOF's writer is waiting for the disk. Make it discard its unwritten bytes and
-        // stop. This is safe because the old AOF only serves replicas, so a restart does not need
-        // it.
-        aof.abortSpaceWait();
-      }
-      environment.parkNanos(POLL_NANOS);
-    }
+    endJournalOfReplicaLog(change);
     SegmentedLog next = null;
     try {
       next =
@@ -124,6 +118,39 @@ final class AofCreator {
         LOG.error("cannot continue the former AOF: {}", FileErrors.of(again));
       }
       return FileErrors.osError(e);
+    }
+  }
+
+  private void endJournalOfReplicaLog(Change change) {
+    while (!change.hasJournalEnded()) {
+      if (aof.state().isWaiting()) {
+        // The old AOF's writer is waiting for the disk. Make it discard its unwritten bytes and
+        // stop. This is safe because the old AOF only serves replicas, so a restart does not need
+        // it.
+        aof.abortSpaceWait();
+      }
+      environment.parkNanos(POLL_NANOS);
+    }
+  }
+
+  /**
+   * Deletes an AOF that only serves replicas, and disconnects them. Blocks the calling thread,
+   * which must not be the executor. After a crash, the start deletes what is left.
+   *
+   * @param change a change to {@link LogState#DELETING}, which this method ends
+   */
+  void deleteReplicaLog(Change change, ExecutorCalls calls)
+      throws IOException, InterruptedException {
+    try {
+      calls.run(disconnectReaders);
+      endJournalOfReplicaLog(change);
+      try (SegmentedLog former = calls.call(aof::release)) {
+        LogReaders.awaitNone(environment, former, () -> {});
+      } finally {
+        places.deleteReplicaLog();
+      }
+    } finally {
+      calls.run(change::done);
     }
   }
 

@@ -5,23 +5,28 @@ import dev.millrace.backlog.Cooldown;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.persistence.AofLifeCycle.Purpose;
+import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.snapshot.SnapshotOutcome.Result;
+import java.io.IOException;
 import java.util.Collections;
 import java.util.EnumSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Queues and retries all requests to write a base snapshot or replace the AOF. A request waits
  * until the state of the AOF ({@link AofLifeCycle}) and of the dataset allow it. One snapshot
  * satisfies all queued requests.
  *
- * <p>Owned by: executor thread.
+ * <p>Owned by: executor thread, unless noted otherwise.
  */
 public final class BaseRequests implements Slice {
-
+  private static final Logger LOG = LoggerFactory.getLogger(BaseRequests.class);
   private static final long RETRY_MILLIS = 2_000;
 
   /** The reason for requesting a base snapshot or a new AOF. */
@@ -125,6 +130,32 @@ public final class BaseRequests implements Slice {
       queue.remove(Cause.FIRST_REPLICA);
       creator.start(Purpose.REPLICAS, "a replica needs one", this::ended);
     }
+  }
+
+  /**
+   * Frees the disk space of an AOF that only serves replicas. The next replica starts a new one.
+   * Does nothing if there is no such AOF, or while a snapshot is running. Blocks the calling
+   * thread, which must not be the executor.
+   */
+  public void deleteReplicaLog(ExecutorCalls calls) throws IOException, InterruptedException {
+    Optional<AofLifeCycle.Change> change = calls.call(this::beginDeletion);
+    if (change.isPresent()) {
+      creator.deleteReplicaLog(change.get(), calls);
+    }
+  }
+
+  private Optional<AofLifeCycle.Change> beginDeletion() {
+    if (lifeCycle.purpose() != Purpose.REPLICAS
+        || lifeCycle.state().isChanging()
+        || aof.log() == null
+        || snapshots.isRunning()
+        || isClosed) {
+      return Optional.empty();
+    }
+    LOG.warn(
+        "Deleting the AOF that is kept only for replicas, because a full sync needs its disk space");
+    queue.removeAll(AUTOMATIC);
+    return Optional.of(lifeCycle.begin(LogState.DELETING, Purpose.NONE, "its space is needed"));
   }
 
   /**

@@ -135,6 +135,15 @@ public final class CurrentAof implements EventHandler<StreamEvent>, AutoCloseabl
     adjustPace();
   }
 
+  /** Gives up the AOF, whose writer must have ended, and returns it. Executor thread. */
+  SegmentedLog release() {
+    SegmentedLog released = require();
+    journal = null;
+    log = null;
+    clearMisread();
+    return released;
+  }
+
   private void wrote() {
     afterWrite.run();
     if (isNextWriteAwaited) {
@@ -180,7 +189,7 @@ public final class CurrentAof implements EventHandler<StreamEvent>, AutoCloseabl
     return state() == JournalState.RUNNING;
   }
 
-  /** True once an AOF has been opened. */
+  /** Whether there is an AOF, even if its writer has ended. */
   public boolean isRunning() {
     return journal != null;
   }

@@ -57,6 +57,11 @@ public final class DatasetPosition {
     return delayed == null ? stream.offset() : delayed.appliedOffset();
   }
 
+  /** An offset from which the dataset has not changed up to {@link #offset}. */
+  long writesEnd() {
+    return Math.min(stream.writesEnd(), offset());
+  }
+
   /** The database that is selected in the stream at {@link #offset}. */
   int database() {
     return delayed == null ? stream.databaseAtEnd() : delayed.appliedDatabase();

@@ -25,11 +25,13 @@ public enum LogState {
    */
   SWITCHING,
   /** The snapshot thread is replacing the AOF with a base snapshot of the in-memory dataset. */
-  RENEWING;
+  RENEWING,
+  /** The master-link thread is deleting an AOF that only served replicas, to free its space. */
+  DELETING;
 
-  /** Whether a background thread is creating or replacing the AOF. */
+  /** Whether a background thread is creating, replacing or deleting the AOF. */
   boolean isChanging() {
-    return this == STARTING || this == SWITCHING || this == RENEWING;
+    return this == STARTING || this == SWITCHING || this == RENEWING || this == DELETING;
   }
 
   boolean hasJournal() {
@@ -41,7 +43,7 @@ public enum LogState {
       case OFF -> next == RUNNING || next == STARTING || next == SWITCHING;
       case AWAITS_BASE, RUNNING -> next != OFF && next != AWAITS_BASE && next != RENEWING;
       case FAILED, DETACHED -> next.isChanging();
-      case STARTING, SWITCHING, RENEWING -> !next.isChanging();
+      case STARTING, SWITCHING, RENEWING, DELETING -> !next.isChanging();
     };
   }
 }

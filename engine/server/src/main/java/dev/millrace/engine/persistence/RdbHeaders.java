@@ -55,6 +55,9 @@ final class RdbHeaders {
     auxFields.putAll(dumps.auxFields());
     if (point != null) {
       auxFields.putAll(RdbHistory.auxFields(position.history()));
+      if (!isBase && position.writesEnd() < position.offset()) {
+        auxFields.put(RdbHistory.WRITES_END_FIELD, Long.toString(position.writesEnd()));
+      }
     }
     return new RdbHeader(
         Release.REDIS, clock.wallMillis() / 1000, keyspace.usedBytes(), point, isBase, auxFields);

@@ -37,6 +37,8 @@
  *       state that describes the result.
  *   <li>{@code SWITCHING}: {@code DatasetSwitch} replaces the AOF and the dataset: a full sync or a
  *       rollback. Leaves for the state that describes the result.
+ *   <li>{@code DELETING}: {@code AofCreator} deletes an AOF for replicas only, in any state that is
+ *       not a change, because a full sync of this server needs the space. Leaves for {@code OFF}.
  * </ul>
  *
  * <p>A start checks the files by {@code aof/check}, as {@code aof/repair} does for the tools.

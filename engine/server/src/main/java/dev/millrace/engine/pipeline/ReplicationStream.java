@@ -57,6 +57,7 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
   // The offset range of the latest uninterrupted run of PINGs and GETACKs.
   private long neutralStart;
   private long neutralEnd = -1;
+  private long writesEnd;
 
   /**
    * Creates a stream that continues at {@code backlog}'s offset.
@@ -69,6 +70,7 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     this.segmentBytes = segmentBytes;
     this.segmentStart = backlog.appendedOffset();
     this.announced = segmentStart;
+    this.writesEnd = segmentStart;
     this.constants = new Region((long) databases * CONSTANT_BYTES);
     this.selectLength = new int[databases];
     for (int i = 0; i < databases; i++) {
@@ -121,7 +123,7 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     if (offset() == segmentStart && databaseAtEnd != 0 && !beginsWithSelect(address, bytes)) {
       onMisread.accept(segmentStart);
     }
-    backlog.append(address, bytes);
+    appendCommands(address, bytes);
     selected = database;
     databaseAtEnd = database;
   }
@@ -155,6 +157,7 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     ring.restartAt(offset);
     restarts++;
     restartOffset = offset;
+    writesEnd = offset;
     segmentStart = offset;
     announced = offset;
     selected = database;
@@ -195,7 +198,27 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     if (bytes > CommandChecksum.SECTOR_BYTES) {
       backlog.append(checksums.of(address, bytes), 0, CommandChecksum.BYTES);
     }
+    appendCommands(address, bytes);
+  }
+
+  private void appendCommands(long address, long bytes) {
     backlog.append(address, bytes);
+    if (!NeutralCommands.areAll(address, bytes)) {
+      writesEnd = offset();
+    }
+  }
+
+  /**
+   * An offset after which the stream holds only {@link NeutralCommands}. Unlike {@link
+   * #changesEnd}, it disregards published messages, and also works on a replica.
+   */
+  public long writesEnd() {
+    return writesEnd;
+  }
+
+  /** Restores {@link #writesEnd} from the RDB file at whose offset the stream has restarted. */
+  public void writesEnd(long offset) {
+    writesEnd = offset;
   }
 
   private void select(int database) {

@@ -17,9 +17,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   millrace-earlier-ids   ‹ID›:‹valid up to›,‹ID›:‹valid up to›,…   the newest first
+ *   millrace-writes-end    ‹offset›     if only pings and published messages followed that offset
  * </pre>
  */
 public record RdbHistory(ReplicationHistory history, long offset) {
+  public static final String WRITES_END_FIELD = "millrace-writes-end";
   private static final String EARLIER_FIELD = "millrace-earlier-ids";
   private static final Pattern ENTRY = Pattern.compile("([0-9a-f]{40}):(\\d{1,18})");
 
@@ -41,6 +43,12 @@ public record RdbHistory(ReplicationHistory history, long offset) {
     }
     long offset = Long.parseLong(offsetText);
     return new RdbHistory(new ReplicationHistory(id, earlier(aux, id, offset), false), offset);
+  }
+
+  /** The offset from which the dataset in a file with these aux fields had not changed. */
+  public long writesEnd(Map<String, String> aux) {
+    String text = aux.getOrDefault(WRITES_END_FIELD, "");
+    return text.matches("\\d{1,18}") ? Math.min(offset, Long.parseLong(text)) : offset;
   }
 
   /** A malformed field counts as absent: a forgotten ID costs only a full sync. */

@@ -20,7 +20,7 @@ public record Coverage(Verdict verdict, long fetchFrom, long fetchBytes) {
   public static final long NOTHING = Long.MAX_VALUE;
 
   static final Coverage COMPLETE = new Coverage(Verdict.COMPLETE, NOTHING, 0);
-  static final Coverage UNKNOWN = new Coverage(Verdict.UNKNOWN, NOTHING, 0);
+  public static final Coverage UNKNOWN = new Coverage(Verdict.UNKNOWN, NOTHING, 0);
 
   /** The value of {@code log_covers_replicas}. */
   public enum Verdict {

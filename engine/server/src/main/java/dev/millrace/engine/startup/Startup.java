@@ -58,6 +58,7 @@ import org.slf4j.LoggerFactory;
  * @param redisLog the redis-server AOF to import
  * @param history the replication IDs
  * @param offset the offset at which the replication stream continues
+ * @param writesEnd an offset after which that stream is known to hold no write
  * @param database the database selected in the replication stream when the RDB file was written
  * @param resyncs the record of how PSYNC requests were answered before the restart
  */
@@ -66,6 +67,7 @@ public record Startup(
     @Nullable RedisLog redisLog,
     ReplicationHistory history,
     long offset,
+    long writesEnd,
     int database,
     List<ResyncEntry> resyncs) {
   private static final Logger LOG = LoggerFactory.getLogger(Startup.class);
@@ -106,6 +108,7 @@ public record Startup(
       storage.lifeCycle().resume(log);
       following.recovered();
     }
+    storage.store().stream().writesEnd(writesEnd);
     following.beforeLoad();
     return new StartLoading(core, this, storage, following, pausedExpiry, serveOthers);
   }
@@ -145,6 +148,7 @@ public record Startup(
           null,
           found.history(),
           found.end(),
+          found.end(),
           0,
           found.fresh() ? List.of() : savedResyncs(log));
     } catch (AnnotatedLogException e) {
@@ -155,12 +159,12 @@ public record Startup(
 
   private static Startup empty(Environment environment) {
     ReplicationId id = ReplicationId.random(environment.newRandom());
-    return new Startup(null, null, ReplicationHistory.startingWith(id), 0, 0, List.of());
+    return new Startup(null, null, ReplicationHistory.startingWith(id), 0, 0, 0, List.of());
   }
 
   private static Startup ofRedisLog(Environment environment, RedisLog redisLog) {
     ReplicationId id = ReplicationId.random(environment.newRandom());
-    return new Startup(null, redisLog, ReplicationHistory.startingWith(id), 0, 0, List.of());
+    return new Startup(null, redisLog, ReplicationHistory.startingWith(id), 0, 0, 0, List.of());
   }
 
   /** Warns of a dump that {@link #load} is not going to read. */
@@ -279,7 +283,8 @@ public record Startup(
     long offset = saved.offset();
     LOG.info("the dataset is at offset {} of history {}", offset, saved.history().id());
     ReplicationHistory history = saved.history().fork(fresh, offset);
-    return new Startup(null, null, history, offset, RdbAux.selectedDatabase(aux), List.of());
+    return new Startup(
+        null, null, history, offset, saved.writesEnd(aux), RdbAux.selectedDatabase(aux), List.of());
   }
 
   private static List<ResyncEntry> savedResyncs(SegmentedLog log) {

@@ -38,6 +38,34 @@ class LoadingAtStartTest {
   }
 
   @Test
+  void aReplicaShowsItsRoleAndALinkThatIsDownFromItsFirstReply() throws Exception {
+    fill("--appendonly", "yes");
+    int absent = ServerProcess.freePort();
+    Starting starting = new Starting("--appendonly", "yes", "--replicaof", "127.0.0.1 " + absent);
+    try (RespClient client = starting.client()) {
+      assertThat(client.text("INFO"))
+          .contains("\nloading:1\r", "\nrole:slave\r", "\nmaster_port:" + absent + "\r")
+          .contains("\nmaster_link_status:down\r", "\nmaster_link_down_since_seconds:-1\r")
+          .contains("\nslave_priority:0\r", "\nlog_covers_replicas:");
+      assertThat(client.text("ROLE")).contains("slave", "127.0.0.1", "connect");
+      assertThat(client.text("HELLO")).contains("replica");
+      assertThat(client.wire("SET", "key:1", "x")).startsWith("-READONLY");
+      assertThat(client.wire("REPLICAOF", "NO", "ONE")).startsWith("-LOADING");
+      assertThat(client.wire("GET", "key:1")).startsWith("-LOADING");
+      client.text("CONFIG", "SET", "replica-serve-stale-data", "no");
+      assertThat(client.wire("GET", "key:1")).startsWith("-MASTERDOWN");
+
+      client.text("CONFIG", "SET", "replica-serve-stale-data", "yes", "key-load-delay", "0");
+      starting.started.get(10, TimeUnit.SECONDS);
+      assertThat(client.text("INFO")).contains("\nrole:slave\r", "\nslave_priority:100\r");
+      assertThat(client.text("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
+      assertThat(client.text("INFO")).contains("\nrole:master\r");
+    } finally {
+      assertThat(starting.server.stop().isClean()).isTrue();
+    }
+  }
+
+  @Test
   void shouldNotModifyFilesWhenShutDownWhileLoading() throws Exception {
     for (String appendonly : List.of("no", "yes")) {
       fill("--appendonly", appendonly);

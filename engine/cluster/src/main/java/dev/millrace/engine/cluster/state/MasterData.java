@@ -40,7 +40,7 @@ public final class MasterData {
     DIVERGED,
     /**
      * The master may have restarted without its data: it has an unrelated replication history and
-     * few keys, or is behind this replica on another branch.
+     * few keys, or is behind this replica and has writes that an election must not simply discard.
      */
     EMPTIED,
     /**

@@ -1,10 +1,15 @@
 package dev.millrace.engine.sentinel.watch;
 
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.backlog.ReplicationHistory.Earlier;
+import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.client.Reply;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +60,7 @@ record InfoReport(
           Origin.UNKNOWN);
 
   private static final int MAX_TEXT = 64 * 1024;
+  private static final ReplicationId NO_ID = new ReplicationId("0".repeat(ReplicationId.LENGTH));
 
   /**
    * A replica as listed in its master's INFO.
@@ -136,24 +142,23 @@ record InfoReport(
         .toList();
   }
 
-  /**
-   * The offset up to which this server's writes are also in the other server's replication history,
-   * by all IDs that they report; -1 if they share none.
-   */
-  long commonWith(InfoReport other) {
-    return historyIds().stream()
-        .mapToLong(id -> Math.min(history.offset(), Math.min(validUpTo(id), other.validUpTo(id))))
-        .max()
-        .orElse(-1);
-  }
-
-  private long validUpTo(String id) {
-    if (id.equals(history.id())) {
-      return Long.MAX_VALUE;
-    }
-    return id.equals(history.formerId())
-        ? history.formerEnd() - 1
-        : origin.validUpTo().getOrDefault(id, -1L);
+  /** The same IDs, each earlier one with the offset up to which it is valid. */
+  ReplicationHistory ids() {
+    Map<String, Long> ends =
+        new LinkedHashMap<>(Map.of(history.formerId(), history.formerEnd() - 1));
+    origin.validUpTo().forEach(ends::putIfAbsent);
+    ReplicationId current = Objects.requireNonNullElse(ReplicationId.tryParse(history.id()), NO_ID);
+    List<Earlier> earlier = new ArrayList<>();
+    ends.forEach((text, end) -> {
+      ReplicationId id = ReplicationId.tryParse(text);
+      if (id != null
+          && !id.equals(current)
+          && end >= 0
+          && earlier.size() < ReplicationHistory.EARLIER_MAX) {
+        earlier.add(new Earlier(id, end));
+      }
+    });
+    return new ReplicationHistory(current, earlier, false);
   }
 
   /** The hosts of the server's replicas and of its master. */

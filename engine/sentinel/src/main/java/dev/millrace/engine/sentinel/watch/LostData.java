@@ -1,5 +1,8 @@
 package dev.millrace.engine.sentinel.watch;
 
+import dev.millrace.engine.promotion.LostDataRule;
+import dev.millrace.engine.promotion.LostDataRule.Dataset;
+import dev.millrace.engine.promotion.LostDataRule.Finding;
 import dev.millrace.engine.sentinel.watch.World.Level;
 
 /**
@@ -39,42 +42,31 @@ final class LostData {
     return false;
   }
 
+  /** Sentinel's table: for which findings of the {@link LostDataRule} it replaces the master. */
   private static boolean hasMore(Replica replica, Master master, Restart restart) {
-    InfoReport replicaInfo = replica.report;
-    InfoReport masterInfo = master.report;
+    InfoReport own = replica.report;
+    InfoReport before = restart.before();
+    InfoReport now = master.report;
     // Only what the replica has from the master's previous process can have been lost.
-    long held = replicaInfo.history().commonWith(restart.before().history());
-    long kept = replicaInfo.commonWith(masterInfo);
-    if (replica.isDown || !replicaInfo.history().isKnown() || held <= 0 || kept >= held) {
+    long held = own.history().commonWith(before.history());
+    if (replica.isDown || !own.history().isKnown() || held <= 0) {
       return false;
     }
-    if (replicaInfo.keys() > 0 && hasAnotherDataset(master, replicaInfo, kept)) {
-      return true;
-    }
-    if (masterInfo.keys() < 0 || replicaInfo.keys() < 0) {
-      return masterInfo.history().offset() < replicaInfo.history().offset();
-    }
     // A replica that is behind still has keys that the master had deleted before its restart.
-    InfoReport before = restart.before();
     boolean isBehind = held < before.history().offset() && before.keys() >= 0;
-    return masterInfo.keys() * 2
-        < (isBehind ? Math.min(before.keys(), replicaInfo.keys()) : replicaInfo.keys());
-  }
-
-  /**
-   * Whether the IDs show that the master has loaded something else than an earlier state of the
-   * replica's dataset under its current ID. An older dump lacks all writes of a whole process.
-   *
-   * @param kept the offset up to which the two have the same writes; -1 if they share no ID
-   */
-  private static boolean hasAnotherDataset(Master master, InfoReport replica, long kept) {
-    InfoReport report = master.report;
-    if (kept >= 0) {
-      return report.history().formerEnd() - 1 > kept
-          || !report.historyIds().contains(replica.history().id());
-    }
+    long keys = isBehind ? Math.min(before.keys(), own.keys()) : own.keys();
+    Finding found =
+        LostDataRule.find(
+            new Dataset(now.ids(), now.history().offset(), now.keys()),
+            new Dataset(own.ids(), held, keys));
     // Redis and Valkey with an AOF keep their data through a restart, but drop their IDs.
-    return !report.origin().mayHaveLostIds()
-        || (report.isMillrace() && master.lastRecognized.isMillrace());
+    boolean keepsIds =
+        !now.origin().mayHaveLostIds() || (now.isMillrace() && master.lastRecognized.isMillrace());
+    return switch (found.relation()) {
+      case CONTINUES -> false;
+      case OLDER -> found.hasFewKeys();
+      case ANCESTOR, BRANCHED, SIBLING -> found.hasFewKeys() || own.keys() > 0;
+      case UNRELATED -> found.hasFewKeys() || (own.keys() > 0 && keepsIds);
+    };
   }
 }

@@ -1,5 +1,6 @@
 package dev.millrace.engine.sentinel.watch;
 
+import dev.millrace.engine.promotion.LostDataRule;
 import dev.millrace.engine.sentinel.watch.Server.Membership;
 import dev.millrace.engine.sentinel.watch.World.Level;
 
@@ -151,7 +152,9 @@ final class Recognition {
         ownKeys < 0 || masterKeys < 0
             ? Math.max(ownKeys, masterKeys)
             : Math.min(ownKeys, masterKeys);
-    return keys > 0 && 2 * keys >= fewest && keys <= 2 * Math.max(ownKeys, masterKeys);
+    return keys > 0
+        && !LostDataRule.areFew(keys, fewest)
+        && !LostDataRule.areFew(Math.max(ownKeys, masterKeys), keys);
   }
 
   /**

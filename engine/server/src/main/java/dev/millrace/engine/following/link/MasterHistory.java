@@ -1,10 +1,10 @@
 package dev.millrace.engine.following.link;
 
-import dev.millrace.backlog.DivergencePoint;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationHistory.Earlier;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.info.ReplicationStatus;
+import dev.millrace.engine.promotion.LostDataRule;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -83,23 +83,9 @@ public record MasterHistory(
     return new MasterHistory(completed, oldestOffset, offset, isReplica);
   }
 
-  /** Compares the master with a replica whose stream has these IDs and ends at {@code end}. */
-  public Succession successionOf(ReplicationHistory replicas, long end) {
-    DivergencePoint fork = DivergencePoint.of(replicas, end, history, offset);
-    long shared = fork == null ? 0 : fork.offset();
-    if (fork == null && !sharesIdWith(replicas)) {
-      return Succession.UNRELATED;
-    }
-    if (shared == end) {
-      return Succession.CONTINUES;
-    }
-    return history.previousValidUpTo() > shared ? Succession.BRANCHED : Succession.OLDER;
-  }
-
-  /** A dataset that came from a dump has keys at offset 0, where no divergence point shows. */
-  private boolean sharesIdWith(ReplicationHistory other) {
-    return other.validUpTo(history.id()) >= 0
-        || history.earlier().stream().anyMatch(each -> other.validUpTo(each.id()) >= 0);
+  /** The master's dataset, with this many keys, as the {@link LostDataRule} takes it. */
+  public LostDataRule.Dataset dataset(long keys) {
+    return new LostDataRule.Dataset(history, offset, keys);
   }
 
   /**

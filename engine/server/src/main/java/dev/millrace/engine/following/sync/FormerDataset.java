@@ -6,13 +6,15 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.following.link.MasterCheck;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.following.link.Succession;
+import dev.millrace.engine.following.link.StreamTail;
 import dev.millrace.engine.keyspace.Keyspace;
+import dev.millrace.engine.persistence.CurrentAof;
 import dev.millrace.engine.persistence.DatasetPosition;
 import dev.millrace.engine.persistence.ReplacedDatasets;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.pipeline.ReplicationStream;
+import dev.millrace.engine.promotion.LostDataRule;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -44,10 +46,13 @@ public final class FormerDataset {
   /** Identifies a version of the dataset by its replication ID and offset. */
   private record Version(ReplicationId id, long offset) {}
 
+  private record Local(LostDataRule.Dataset dataset, StreamTail tail, boolean isProtected) {}
+
   private final Config config;
   private final Keyspace keyspace;
   private final DatasetPosition position;
   private final ReplicationStream stream;
+  private final CurrentAof aof;
   private final ReplacedDatasets files;
   private final SyncSpace space;
   private final MasterCheck masterCheck;
@@ -69,6 +74,7 @@ public final class FormerDataset {
     this.keyspace = keyspace;
     this.position = storage.store().position();
     this.stream = storage.store().stream();
+    this.aof = storage.store().log();
     this.files = storage.replacedDatasets();
     this.space = space;
     this.masterCheck = masterCheck;
@@ -77,15 +83,19 @@ public final class FormerDataset {
 
   /** Whether a full sync from this master may discard writes that only this server has. */
   boolean isAtRiskFrom(MasterHistory master) throws InterruptedException {
-    return executor.call(() -> isAtRisk(master));
+    Local local = executor.call(this::local);
+    return local.isProtected
+        && local.tail.hasWritesAfter(
+            LostDataRule.find(master.dataset(LostDataRule.UNKNOWN_KEYS), local.dataset)
+                .sharedOffset());
   }
 
-  private boolean isAtRisk(MasterHistory master) {
-    // With voters, writes that the leader lacks were never acknowledged.
-    return keyspace.size() > 0
-        && !config.consensus.isOn()
-        && master.successionOf(position.history(), stream.offset()) != Succession.CONTINUES
-        && !masterCheck.areKeysOfAnotherMaster();
+  private Local local() {
+    return new Local(
+        new LostDataRule.Dataset(position.history(), stream.offset(), keyspace.size()),
+        new StreamTail(stream.writesEnd(), aof.log()),
+        // With voters, writes that the leader lacks were never acknowledged.
+        keyspace.size() > 0 && !config.consensus.isOn() && !masterCheck.areKeysOfAnotherMaster());
   }
 
   /**
@@ -98,7 +108,7 @@ public final class FormerDataset {
   void saveIfAtRisk(MasterLink link, MasterHistory master)
       throws IOException, InterruptedException {
     Optional<String> failure =
-        executor.call(() -> needsFile() && isAtRisk(master)) ? attempt(link) : Optional.empty();
+        executor.call(this::needsFile) && isAtRiskFrom(master) ? attempt(link) : Optional.empty();
     if (failure.isPresent()) {
       throw new IOException(
           "the master is not known to have this server's writes, and its dataset cannot be saved before it is replaced: "
@@ -124,7 +134,7 @@ public final class FormerDataset {
     }
     Optional<String> failure = outcome.join();
     if (failure.isPresent() && FileErrors.isLackOfSpace(failure.get())) {
-      failure = Optional.of(failure.get() + space.saveRanOut());
+      failure = Optional.of(failure.get() + space.saveRanOut(link));
     }
     long endNanos = executor.environment().nanoTime();
     long retryNanos = endNanos + Math.min(PAUSE_FACTOR * (endNanos - startNanos), PAUSE_NANOS_MAX);

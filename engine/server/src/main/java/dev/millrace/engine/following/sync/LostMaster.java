@@ -4,9 +4,12 @@ import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.following.link.Succession;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.persistence.StreamStore;
+import dev.millrace.engine.promotion.LostDataRule;
+import dev.millrace.engine.promotion.LostDataRule.Dataset;
+import dev.millrace.engine.promotion.LostDataRule.Finding;
+import dev.millrace.engine.promotion.LostDataRule.Relation;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -20,14 +23,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 public final class LostMaster {
-  /**
-   * A master that is not known to have the replica's writes is suspected of having lost its data if
-   * the replica has more than {@value} times as many keys.
-   */
-  private static final int KEY_LOSS_RATIO = 2;
-
   private static final String ANOTHER_DATASET =
       "the master restarted without its data, or another server has its address";
+  private static final String UNKNOWN_ID = "it does not know this replica's replication ID";
+  private static final String OTHER_WRITES = "it has other writes in place of this replica's";
 
   private record Refusal(MasterLink link, String reason, long sinceNanos) {
     /** A link outlives its connections, and each outage gets its own wait. */
@@ -74,17 +73,21 @@ public final class LostMaster {
     if (master == null) {
       return lastingReason(from);
     }
-    Succession succession = successionOf(master);
-    if (succession == Succession.CONTINUES || keyspace.size() == 0) {
+    Relation relation = find(master, LostDataRule.UNKNOWN_KEYS).relation();
+    if (relation == Relation.CONTINUES || keyspace.size() == 0) {
       return null;
     }
-    if (keepsIds && master.history().validUpTo(store.position().history().id()) < 0) {
-      refuse(from, ANOTHER_DATASET + " (it does not know this replica's replication ID)");
-    } else if (succession == Succession.BRANCHED
-        && !master.isReplica()
-        && from.history().outageMillis() < failoverWaitMillis) {
-      // After a longer outage, our own master may have branched, and no Sentinel will act.
-      refuse(from, ANOTHER_DATASET + " (it has other writes in place of this replica's)");
+    // After a longer outage, our own master may have branched, and no Sentinel will act.
+    boolean isPrompt = !master.isReplica() && from.history().outageMillis() < failoverWaitMillis;
+    String evidence =
+        switch (relation) {
+          case CONTINUES, OLDER -> null;
+          case ANCESTOR, UNRELATED -> keepsIds ? UNKNOWN_ID : null;
+          case BRANCHED -> isPrompt ? OTHER_WRITES : null;
+          case SIBLING -> keepsIds ? UNKNOWN_ID : isPrompt ? OTHER_WRITES : null;
+        };
+    if (evidence != null) {
+      refuse(from, ANOTHER_DATASET + " (" + evidence + ")");
     }
     return lastingReason(from);
   }
@@ -95,7 +98,8 @@ public final class LostMaster {
    * @param keys number of keys in that dataset
    */
   @Nullable String refusalOfDataset(MasterLink from, MasterHistory master, long keys) {
-    if (successionOf(master) == Succession.CONTINUES || keys * KEY_LOSS_RATIO >= keyspace.size()) {
+    Finding finding = find(master, keys);
+    if (finding.relation() == Relation.CONTINUES || !finding.hasFewKeys()) {
       return null;
     }
     refuse(
@@ -105,8 +109,9 @@ public final class LostMaster {
     return lastingReason(from);
   }
 
-  private Succession successionOf(MasterHistory master) {
-    return master.successionOf(store.position().history(), store.stream().offset());
+  private Finding find(MasterHistory master, long keys) {
+    Dataset own = new Dataset(store.position().history(), store.stream().offset(), keyspace.size());
+    return LostDataRule.find(master.dataset(keys), own);
   }
 
   private void refuse(MasterLink from, String reason) {

@@ -143,13 +143,15 @@ public final class MasterVetting {
    * Called when the master starts a full sync with replication ID {@code id}. Saves our dataset if
    * {@link #afterRollback} could not tell that this is necessary.
    *
+   * @param bytes how much of the master's base is still to come, or -1 if that is unknown
    * @return what is known of the master's history
    * @throws IOException with the reason if the dataset must not be replaced yet
    */
-  public MasterHistory beforeFullSync(MasterLink link, ReplicationId id)
+  public MasterHistory beforeFullSync(MasterLink link, ReplicationId id, long bytes)
       throws IOException, InterruptedException {
     MasterHistory master = historyOf(link, id);
     former.saveIfAtRisk(link, master);
+    space.prepare(link, bytes);
     accepted(link);
     return master;
   }

@@ -2,15 +2,20 @@ package dev.millrace.engine.following.sync;
 
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.following.link.MasterLink;
+import dev.millrace.engine.persistence.BaseRequests;
 import dev.millrace.engine.persistence.CurrentAof;
 import dev.millrace.engine.persistence.ReplacedFiles;
+import dev.millrace.engine.persistence.Storage;
+import dev.millrace.engine.pipeline.ExecutorCalls;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Handles a lack of disk space for a full sync. Each attempt costs the master a snapshot, so the
- * next one waits until it can get further than the last.
+ * next one waits until it can get further than the last. An AOF that only serves this server's own
+ * replicas gives way first: the sync would replace it, and without it needs no more space than
+ * Redis.
  *
  * <p>Runs on: the master link thread; the threads of an old and a new link may overlap.
  */
@@ -24,12 +29,35 @@ public final class SyncSpace {
   private record Shortage(MasterLink link, long neededBytes, long sinceNanos) {}
 
   private final CurrentAof aof;
+  private final BaseRequests requests;
   private final ReplacedFiles saved;
+  private final ExecutorCalls executor;
   private volatile @Nullable Shortage shortage;
 
-  public SyncSpace(CurrentAof aof, ReplacedFiles saved) {
-    this.aof = aof;
+  public SyncSpace(Storage storage, ReplacedFiles saved, ExecutorCalls executor) {
+    this.aof = storage.store().log();
+    this.requests = storage.baseRequests();
     this.saved = saved;
+    this.executor = executor;
+  }
+
+  /**
+   * Makes room for a full sync that begins.
+   *
+   * @param bytes what the master has announced, or -1
+   */
+  void prepare(MasterLink link, long bytes) throws IOException, InterruptedException {
+    SegmentedLog log = aofOnDisk();
+    long neededBytes = (bytes < 0 ? aof.baseBytes() : bytes) + MARGIN_BYTES;
+    if (log != null && log.retention().freeBytes() < neededBytes) {
+      deleteReplicaLog(link);
+    }
+  }
+
+  private void deleteReplicaLog(MasterLink link) throws IOException, InterruptedException {
+    if (aofOnDisk() != null && !link.isClosed()) {
+      requests.deleteReplicaLog(executor);
+    }
   }
 
   /** Records that a full sync has run out of space, and returns the error to report. */
@@ -42,8 +70,11 @@ public final class SyncSpace {
   }
 
   /** Throws if a full sync on this link would fail where the last one did. */
-  void require(MasterLink link) throws IOException {
+  void require(MasterLink link) throws IOException, InterruptedException {
     Shortage last = shortage;
+    if (last != null && last.link == link) {
+      deleteReplicaLog(link);
+    }
     SegmentedLog log = aofOnDisk();
     if (last != null
         && last.link == link
@@ -61,11 +92,13 @@ public final class SyncSpace {
   }
 
   /** Makes room for another attempt to save the old dataset, and returns advice for the error. */
-  String saveRanOut() throws IOException {
-    SegmentedLog log = aofOnDisk();
-    if (log == null) {
+  String saveRanOut(MasterLink link) throws IOException, InterruptedException {
+    if (aofOnDisk() == null) {
       saved.deleteOne();
-    } else {
+    }
+    deleteReplicaLog(link);
+    SegmentedLog log = aofOnDisk();
+    if (log != null) {
       // The size of the file is unknown, so ask for more after each failure.
       log.retention()
           .makeRoom(log.retention().freeBytes() + Math.max(MARGIN_BYTES, aof.baseBytes() / 4));
