@@ -104,7 +104,8 @@ final class ClusterNode implements Membership, AutoCloseable {
             () -> config.consensus.isOn() && config.consensus.followerReads.value(),
             () -> server().replication().consensus().servesReads());
     queries =
-        new ClusterQueries(config, cluster, endpoints, () -> server().keyspace().slots(), host);
+        new ClusterQueries(
+            config, cluster, endpoints, () -> server().keyspace().slots(), host, () -> ticks == 0);
     adminCommands = new ClusterAdminCommands(cluster, () -> server().clients());
     Node master = cluster.nodes().self().master();
     if (master != null && !config.consensus.isOn()) {

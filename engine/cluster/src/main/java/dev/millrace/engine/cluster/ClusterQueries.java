@@ -23,6 +23,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -37,20 +38,28 @@ final class ClusterQueries {
   private final Endpoints endpoints;
   private final Supplier<Slots> keys;
   private final Host host;
+  private final BooleanSupplier isLoading;
 
   /**
    * Creates the handlers.
    *
    * @param keys this node's keys by slot
    * @param host the server that runs this node
+   * @param isLoading whether the start is still loading the dataset
    */
   ClusterQueries(
-      Config config, Cluster cluster, Endpoints endpoints, Supplier<Slots> keys, Host host) {
+      Config config,
+      Cluster cluster,
+      Endpoints endpoints,
+      Supplier<Slots> keys,
+      Host host,
+      BooleanSupplier isLoading) {
     this.config = config;
     this.cluster = cluster;
     this.endpoints = endpoints;
     this.keys = keys;
     this.host = host;
+    this.isLoading = isLoading;
   }
 
   /** The handler of a read-only subcommand; null for any other subcommand. */
@@ -168,7 +177,11 @@ final class ClusterQueries {
   }
 
   private long offset(Node node) {
-    return node.is(NodeFlag.MYSELF) ? host.offset() : node.offset();
+    if (!node.is(NodeFlag.MYSELF)) {
+      return node.offset();
+    }
+    // Offset 0 keeps clients from sending reads to a replica.
+    return node.isReplica() && isLoading.getAsBoolean() ? 0 : host.offset();
   }
 
   private void endpoint(Call call, Node node) {

@@ -301,6 +301,10 @@ class EmptiedMasterTest {
 
           assertThat(shard.replica.call("INFO").toString())
               .contains("\nloading:1", "\nrole:slave", "\nmaster_link_status:down");
+          assertThat(shard.replica.call("CLUSTER", "SHARDS").toString())
+              .containsPattern(
+                  Pattern.quote(shard.replica.host.address())
+                      + "((?!health).)*health[^,]*, [^,]*loading");
           shard.world.await("the sync", LIMIT, () -> Shard.isLinkUp(shard.replica));
         });
   }
