@@ -57,6 +57,37 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
     return new ReplicationHistory(id, List.of(), false);
   }
 
+  /** Returns the history in INFO. Redis counts {@code second_repl_offset} from 1, and we from 0. */
+  public static ReplicationHistory ofInfo(ReplicationId id, String secondId, long secondOffset) {
+    ReplicationId second = ReplicationId.tryParse(secondId);
+    return second == null || secondOffset < 1
+        ? ofMaster(id)
+        : ofMaster(second).adopt(id, secondOffset - 1);
+  }
+
+  /**
+   * Parses the reply to {@code MILLRACE HISTORY}: ID/offset pairs, starting with the current ID.
+   *
+   * @return null if it is malformed
+   */
+  public static @Nullable ReplicationHistory parse(List<String> lines) {
+    List<Earlier> all = new ArrayList<>();
+    for (int i = 0; i + 1 < lines.size(); i += 2) {
+      ReplicationId id = ReplicationId.tryParse(lines.get(i));
+      String offset = lines.get(i + 1);
+      if (id == null || !offset.matches("\\d{1,18}")) {
+        return null;
+      }
+      all.add(new Earlier(id, Long.parseLong(offset)));
+    }
+    if (all.isEmpty() || all.size() > EARLIER_MAX + 1) {
+      return null;
+    }
+    ReplicationId current = all.removeFirst().id();
+    boolean isRepeated = all.stream().anyMatch(one -> one.id().equals(current));
+    return isRepeated ? null : new ReplicationHistory(current, all, false);
+  }
+
   /** The previous replication ID, or null if there is none. */
   public @Nullable ReplicationId previousId() {
     return earlier.isEmpty() ? null : earlier.getFirst().id();
@@ -77,6 +108,13 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
     }
     Earlier known = find(earlier, requestedId);
     return known == null ? -1 : known.validUpTo();
+  }
+
+  /** The highest offset up to which one ID is valid in both histories; -1 if they share none. */
+  public long sharedUpTo(ReplicationHistory other) {
+    return earlier.stream()
+        .mapToLong(each -> Math.min(validUpTo(each.id()), other.validUpTo(each.id())))
+        .reduce(other.validUpTo(id), Math::max);
   }
 
   private static @Nullable Earlier find(List<Earlier> in, ReplicationId wanted) {

@@ -32,28 +32,21 @@ record MasterGuard(Cluster cluster, PluginContext server) implements MasterCheck
   private static final Pattern KEYS = Pattern.compile("db0:keys=(\\d{1,18})");
   private static final Pattern SAVES = Pattern.compile("\nrepl_keep_replaced_datasets:[1-9]");
 
-  /**
-   * A summary of the data that this replica holds, for comparison with its master.
-   *
-   * @param dataset counts only the keys in the master's slots
-   */
+  /** What this replica holds. Its dataset counts only the keys in the master's slots. */
   record LocalData(String masterId, boolean hasSlots, Dataset dataset, StreamTail tail) {
     /** The cluster's table: what each finding of the {@link LostDataRule} means to a replica. */
     Finding compare(MasterHistory master, MasterInfo info) {
       if (master.isReplica()) {
         return Finding.INCONCLUSIVE;
       }
-      LostDataRule.Finding found = find(master, info);
+      LostDataRule.Finding found = LostDataRule.find(master.dataset(info.keys), dataset);
       if (!tail.hasWritesAfter(found.sharedOffset())) {
         return Finding.INTACT;
       }
       // An election would discard the writes of such a master for good.
       boolean hasUnsavedWrites = master.offset() > found.sharedOffset() && !info.savesDiscarded;
-      boolean isBlank =
-          info.isMillrace
-              && info.keys == 0
-              && master.offset() == 0
-              && master.history().earlier().isEmpty();
+      boolean isUnused = master.offset() == 0 && master.history().earlier().isEmpty();
+      boolean isBlank = info.isMillrace && info.keys == 0 && isUnused;
       return switch (found.relation()) {
         case CONTINUES -> Finding.INTACT;
         case OLDER, ANCESTOR ->
@@ -64,10 +57,6 @@ record MasterGuard(Cluster cluster, PluginContext server) implements MasterCheck
         case UNRELATED ->
             !found.hasFewKeys() ? Finding.INCONCLUSIVE : isBlank ? Finding.BLANK : Finding.EMPTIED;
       };
-    }
-
-    LostDataRule.Finding find(MasterHistory master, MasterInfo info) {
-      return LostDataRule.find(master.dataset(info.keys), dataset);
     }
   }
 
@@ -170,7 +159,7 @@ record MasterGuard(Cluster cluster, PluginContext server) implements MasterCheck
     if (history == null || info == null) {
       return Finding.INCONCLUSIVE;
     }
-    if (local.find(history, info).sharedOffset() <= 0
+    if (LostDataRule.find(history.dataset(info.keys), local.dataset).sharedOffset() <= 0
         && local.dataset.keys() > 0
         && executor.call(cluster.masterData()::mayHaveLeftShard)) {
       throw new IOException(

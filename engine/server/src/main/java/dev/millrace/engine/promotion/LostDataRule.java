@@ -1,6 +1,5 @@
 package dev.millrace.engine.promotion;
 
-import dev.millrace.backlog.DivergencePoint;
 import dev.millrace.backlog.ReplicationHistory;
 
 /**
@@ -30,21 +29,16 @@ public final class LostDataRule {
     UNRELATED
   }
 
-  /**
-   * The result of the comparison.
-   *
-   * @param sharedOffset the offset up to which both have the same stream; -1 if they share no ID
-   * @param isBehind whether the master's offset is below the replica's
-   * @param hasFewKeys whether the master has fewer than half of the keys; without a count, whether
-   *     it is behind
-   */
+  /** Both have the same stream up to {@code sharedOffset}, which is -1 if they share no ID. */
   public record Finding(
       Relation relation, long sharedOffset, boolean isBehind, boolean hasFewKeys) {}
 
   private LostDataRule() {}
 
+  /** Without key counts, a master that is behind counts as having few keys. */
   public static Finding find(Dataset master, Dataset replica) {
-    long shared = sharedOffset(master, replica);
+    long end = Math.min(master.offset, replica.offset);
+    long shared = Math.min(end, master.history.sharedUpTo(replica.history));
     boolean isBehind = master.offset < replica.offset;
     boolean areCounted = master.keys != UNKNOWN_KEYS && replica.keys != UNKNOWN_KEYS;
     boolean hasFewKeys = areCounted ? areFew(master.keys, replica.keys) : isBehind;
@@ -68,19 +62,5 @@ public final class LostDataRule {
       return knowsId ? Relation.BRANCHED : Relation.SIBLING;
     }
     return knowsId ? Relation.OLDER : Relation.ANCESTOR;
-  }
-
-  private static long sharedOffset(Dataset master, Dataset replica) {
-    DivergencePoint point =
-        DivergencePoint.of(replica.history, replica.offset, master.history, master.offset);
-    if (point != null) {
-      return point.offset();
-    }
-    // A dataset that came from a dump has keys at offset 0, where no divergence point shows.
-    boolean sharesId =
-        replica.history.validUpTo(master.history.id()) >= 0
-            || master.history.earlier().stream()
-                .anyMatch(each -> replica.history.validUpTo(each.id()) >= 0);
-    return sharesId ? 0 : -1;
   }
 }

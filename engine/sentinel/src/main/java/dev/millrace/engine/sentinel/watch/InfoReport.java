@@ -1,12 +1,10 @@
 package dev.millrace.engine.sentinel.watch;
 
 import dev.millrace.backlog.ReplicationHistory;
-import dev.millrace.backlog.ReplicationHistory.Earlier;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.client.Reply;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -135,30 +133,20 @@ record InfoReport(
   }
 
   /** All current and earlier replication IDs that the server reports. */
-  List<String> historyIds() {
-    return Stream.concat(
-            origin.validUpTo().keySet().stream(), Stream.of(history.formerId(), history.id()))
-        .filter(id -> !id.isEmpty())
-        .toList();
+  ReplicationHistory ids() {
+    ReplicationId id = Objects.requireNonNullElse(ReplicationId.tryParse(history.id()), NO_ID);
+    ReplicationHistory all = origin.allIds();
+    return all == null
+        ? ReplicationHistory.ofInfo(id, history.formerId(), history.formerEnd())
+        : all.adopt(id, history.offset());
   }
 
-  /** The same IDs, each earlier one with the offset up to which it is valid. */
-  ReplicationHistory ids() {
-    Map<String, Long> ends =
-        new LinkedHashMap<>(Map.of(history.formerId(), history.formerEnd() - 1));
-    origin.validUpTo().forEach(ends::putIfAbsent);
-    ReplicationId current = Objects.requireNonNullElse(ReplicationId.tryParse(history.id()), NO_ID);
-    List<Earlier> earlier = new ArrayList<>();
-    ends.forEach((text, end) -> {
-      ReplicationId id = ReplicationId.tryParse(text);
-      if (id != null
-          && !id.equals(current)
-          && end >= 0
-          && earlier.size() < ReplicationHistory.EARLIER_MAX) {
-        earlier.add(new Earlier(id, end));
-      }
-    });
-    return new ReplicationHistory(current, earlier, false);
+  /** The same IDs as text, oldest first. */
+  List<String> historyIds() {
+    Stream<String> earlier = ids().earlier().reversed().stream().map(each -> each.id().hex());
+    return Stream.concat(earlier, Stream.of(history.formerId(), history.id()))
+        .filter(id -> !id.isEmpty())
+        .toList();
   }
 
   /** The hosts of the server's replicas and of its master. */

@@ -55,10 +55,8 @@ final class LostData {
     // A replica that is behind still has keys that the master had deleted before its restart.
     boolean isBehind = held < before.history().offset() && before.keys() >= 0;
     long keys = isBehind ? Math.min(before.keys(), own.keys()) : own.keys();
-    Finding found =
-        LostDataRule.find(
-            new Dataset(now.ids(), now.history().offset(), now.keys()),
-            new Dataset(own.ids(), held, keys));
+    Dataset restarted = new Dataset(now.ids(), now.history().offset(), now.keys());
+    Finding found = LostDataRule.find(restarted, new Dataset(own.ids(), held, keys));
     // Redis and Valkey with an AOF keep their data through a restart, but drop their IDs.
     boolean keepsIds =
         !now.origin().mayHaveLostIds() || (now.isMillrace() && master.lastRecognized.isMillrace());

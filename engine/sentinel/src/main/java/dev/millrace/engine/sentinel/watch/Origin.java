@@ -1,9 +1,10 @@
 package dev.millrace.engine.sentinel.watch;
 
+import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.client.Reply;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * INFO fields that show where a server's data and configuration come from.
@@ -17,8 +18,7 @@ import java.util.Map;
  * @param savesReplacedData whether the server backs up its dataset before another master's data
  *     replaces it
  * @param hasMoreIds whether the server has had more replication IDs than the two in INFO
- * @param validUpTo all of the server's replication IDs, once they have been queried, each with the
- *     offset up to which it is valid
+ * @param allIds all of the server's replication IDs, once they have been queried
  */
 record Origin(
     String configFile,
@@ -28,11 +28,10 @@ record Origin(
     boolean startedEmpty,
     boolean savesReplacedData,
     boolean hasMoreIds,
-    Map<String, Long> validUpTo) {
-  static final Origin UNKNOWN = new Origin("", false, false, -1, false, false, false, Map.of());
+    @Nullable ReplicationHistory allIds) {
+  static final Origin UNKNOWN = new Origin("", false, false, -1, false, false, false, null);
 
   private static final int IDS_IN_INFO = 2;
-  private static final int IDS_MAX = 100;
 
   /** Reads the fields of INFO. */
   static Origin read(Map<String, String> fields) {
@@ -50,20 +49,12 @@ record Origin(
         !mayBeFromDisk || (loadedNoRdb && ids == 1),
         Numbers.leading(fields.getOrDefault("repl_keep_replaced_datasets", "")) > 0,
         ids > IDS_IN_INFO,
-        Map.of());
+        null);
   }
 
   /** Returns a copy with the IDs from a {@code MILLRACE HISTORY} reply; an error yields none. */
   Origin withHistory(Reply reply) {
-    List<Reply> idsAndOffsets = reply instanceof Reply.Items items ? items.all() : List.of();
-    Map<String, Long> ids = new LinkedHashMap<>();
-    for (int i = 0; i + 1 < idsAndOffsets.size() && ids.size() < IDS_MAX; i += 2) {
-      if (idsAndOffsets.get(i) instanceof Reply.Text(String id)
-          && id.length() == Self.ID_LENGTH
-          && idsAndOffsets.get(i + 1) instanceof Reply.Number(long offset)) {
-        ids.put(id, offset);
-      }
-    }
+    List<Reply> items = reply instanceof Reply.Items(List<Reply> all) ? all : List.of();
     return new Origin(
         configFile,
         mayBeFromDisk,
@@ -72,6 +63,12 @@ record Origin(
         startedEmpty,
         savesReplacedData,
         hasMoreIds,
-        ids);
+        ReplicationHistory.parse(items.stream().map(Origin::text).toList()));
+  }
+
+  private static String text(Reply item) {
+    return item instanceof Reply.Number(long offset)
+        ? Long.toString(offset)
+        : item instanceof Reply.Text(String id) ? id : "";
   }
 }

@@ -1,13 +1,10 @@
 package dev.millrace.engine.following.link;
 
 import dev.millrace.backlog.ReplicationHistory;
-import dev.millrace.backlog.ReplicationHistory.Earlier;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.info.ReplicationStatus;
 import dev.millrace.engine.promotion.LostDataRule;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -105,7 +102,8 @@ public record MasterHistory(
     if (reported == null || number(fields, ReplicationStatus.IDS_FIELD) <= IDS_IN_INFO) {
       return reported;
     }
-    ReplicationHistory all = historyOf(connection.requestLines("MILLRACE", "HISTORY"));
+    ReplicationHistory all =
+        ReplicationHistory.parse(connection.requestLines("MILLRACE", "HISTORY"));
     return all == null
         ? reported
         : new MasterHistory(all, reported.oldestOffset, reported.offset, reported.isReplica);
@@ -122,15 +120,9 @@ public record MasterHistory(
     if (id == null || offset < 0 || (isReplica && !"up".equals(fields.get("master_link_status")))) {
       return null;
     }
-    ReplicationId second = ReplicationId.tryParse(fields.getOrDefault("master_replid2", ""));
-    // second_repl_offset is the first byte that no longer belongs to the previous ID. Redis counts
-    // that position from 1 and we count from 0, so subtract 1.
-    long shared = number(fields, "second_repl_offset") - 1;
-    List<Earlier> earlier =
-        second == null || shared < 0 || second.equals(id)
-            ? List.of()
-            : List.of(new Earlier(second, shared));
-    ReplicationHistory history = new ReplicationHistory(id, earlier, false);
+    String second = fields.getOrDefault("master_replid2", "");
+    ReplicationHistory history =
+        ReplicationHistory.ofInfo(id, second, number(fields, "second_repl_offset"));
     return new MasterHistory(history, oldestOffset(fields), offset, isReplica);
   }
 
@@ -148,28 +140,5 @@ public record MasterHistory(
   static long number(Map<String, String> fields, String name) {
     String text = fields.getOrDefault(name, "");
     return text.matches("\\d{1,18}") ? Long.parseLong(text) : -1;
-  }
-
-  /**
-   * Parses the reply to {@code MILLRACE HISTORY}: ID/offset pairs, starting with the current ID.
-   *
-   * @return null if it is malformed
-   */
-  static @Nullable ReplicationHistory historyOf(List<String> lines) {
-    List<Earlier> all = new ArrayList<>();
-    for (int i = 0; i + 1 < lines.size(); i += 2) {
-      ReplicationId id = ReplicationId.tryParse(lines.get(i));
-      String offset = lines.get(i + 1);
-      if (id == null || !offset.matches("\\d{1,18}")) {
-        return null;
-      }
-      all.add(new Earlier(id, Long.parseLong(offset)));
-    }
-    if (all.isEmpty() || all.size() > ReplicationHistory.EARLIER_MAX + 1) {
-      return null;
-    }
-    ReplicationId current = all.removeFirst().id();
-    boolean isRepeated = all.stream().anyMatch(one -> one.id().equals(current));
-    return isRepeated ? null : new ReplicationHistory(current, all, false);
   }
 }

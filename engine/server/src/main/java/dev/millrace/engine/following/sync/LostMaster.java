@@ -25,8 +25,6 @@ import org.jspecify.annotations.Nullable;
 public final class LostMaster {
   private static final String ANOTHER_DATASET =
       "the master restarted without its data, or another server has its address";
-  private static final String UNKNOWN_ID = "it does not know this replica's replication ID";
-  private static final String OTHER_WRITES = "it has other writes in place of this replica's";
 
   private record Refusal(MasterLink link, String reason, long sinceNanos) {
     /** A link outlives its connections, and each outage gets its own wait. */
@@ -79,15 +77,15 @@ public final class LostMaster {
     }
     // After a longer outage, our own master may have branched, and no Sentinel will act.
     boolean isPrompt = !master.isReplica() && from.history().outageMillis() < failoverWaitMillis;
-    String evidence =
+    boolean isAnother =
         switch (relation) {
-          case CONTINUES, OLDER -> null;
-          case ANCESTOR, UNRELATED -> keepsIds ? UNKNOWN_ID : null;
-          case BRANCHED -> isPrompt ? OTHER_WRITES : null;
-          case SIBLING -> keepsIds ? UNKNOWN_ID : isPrompt ? OTHER_WRITES : null;
+          case CONTINUES, OLDER -> false;
+          case ANCESTOR, UNRELATED -> keepsIds;
+          case BRANCHED -> isPrompt;
+          case SIBLING -> keepsIds || isPrompt;
         };
-    if (evidence != null) {
-      refuse(from, ANOTHER_DATASET + " (" + evidence + ")");
+    if (isAnother) {
+      refuse(from, ANOTHER_DATASET + " (its replication history: " + relation + ")");
     }
     return lastingReason(from);
   }
@@ -98,8 +96,8 @@ public final class LostMaster {
    * @param keys number of keys in that dataset
    */
   @Nullable String refusalOfDataset(MasterLink from, MasterHistory master, long keys) {
-    Finding finding = find(master, keys);
-    if (finding.relation() == Relation.CONTINUES || !finding.hasFewKeys()) {
+    Finding found = find(master, keys);
+    if (found.relation() == Relation.CONTINUES || !found.hasFewKeys()) {
       return null;
     }
     refuse(

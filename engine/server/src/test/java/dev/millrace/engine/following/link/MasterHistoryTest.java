@@ -73,10 +73,10 @@ class MasterHistoryTest {
   void aMalformedMillraceHistoryReplyShouldBeRejectedEntirely() {
     String a = A.toString();
     String b = B.toString();
-    assertThat(MasterHistory.historyOf(List.of(a, "500", b, "100")))
+    assertThat(ReplicationHistory.parse(List.of(a, "500", b, "100")))
         .isEqualTo(new ReplicationHistory(A, List.of(new Earlier(B, 100)), false));
-    assertThat(MasterHistory.historyOf(List.of())).isNull();
-    assertThat(MasterHistory.historyOf(List.of(a, "500", b, "much"))).isNull();
-    assertThat(MasterHistory.historyOf(List.of(a, "500", a, "100"))).isNull();
+    assertThat(ReplicationHistory.parse(List.of())).isNull();
+    assertThat(ReplicationHistory.parse(List.of(a, "500", b, "much"))).isNull();
+    assertThat(ReplicationHistory.parse(List.of(a, "500", a, "100"))).isNull();
   }
 }
