@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class WritesAtRiskTest {
   private static final String[] WITHOUT_AOF = {"appendonly no", "save 3600 1"};
   private static final int MB = 1 << 20;
-  private static final int DATASET_MB = 24;
+  private static final int DATASET_MB = 8;
 
   private static long savedDatasets(SimulatedServer server) throws IOException {
     try (Stream<Path> files = Files.list(server.directory())) {
@@ -97,7 +97,7 @@ class WritesAtRiskTest {
   @ValueSource(strings = {"swapdb", "disabled"})
   void theBaseForItsOwnReplicasGivesWayToTheFullSyncOfAFormerMaster(String disklessLoad)
       throws IOException {
-    try (SimulatedServer former = filledMaster(DATASET_MB * 3 - 4, disklessLoad);
+    try (SimulatedServer former = filledMaster(DATASET_MB * 3 - 1, disklessLoad);
         SimulatedServer successor = replicaOf(former)) {
       successor.client().text("REPLICAOF", "NO", "ONE");
       sendMessages(former);
@@ -115,7 +115,7 @@ class WritesAtRiskTest {
   @Simulated
   @Test
   void l5_aDatasetAtRiskIsKeptUntilThereIsRoomToSaveIt() throws IOException {
-    try (SimulatedServer former = filledMaster(DATASET_MB * 3 - 4, "swapdb");
+    try (SimulatedServer former = filledMaster(DATASET_MB * 3 - 1, "swapdb");
         SimulatedServer successor = replicaOf(former)) {
       successor.client().text("REPLICAOF", "NO", "ONE");
       former.client().text("SET", "only-here", 1);
