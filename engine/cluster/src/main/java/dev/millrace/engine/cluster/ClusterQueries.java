@@ -23,6 +23,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -38,12 +39,14 @@ final class ClusterQueries {
   private final Supplier<Slots> keys;
   private final Host host;
   private final CommittedReplies committed;
+  private final BooleanSupplier isLoading;
 
   /**
    * Creates the handlers.
    *
    * @param keys this node's keys by slot
    * @param host the server that runs this node
+   * @param isLoading whether the start is still loading the dataset
    */
   ClusterQueries(
       Config config,
@@ -51,13 +54,15 @@ final class ClusterQueries {
       Endpoints endpoints,
       Supplier<Slots> keys,
       Host host,
-      CommittedReplies committed) {
+      CommittedReplies committed,
+      BooleanSupplier isLoading) {
     this.committed = committed;
     this.config = config;
     this.cluster = cluster;
     this.endpoints = endpoints;
     this.keys = keys;
     this.host = host;
+    this.isLoading = isLoading;
   }
 
   /** The handler of a read-only subcommand; null for any other subcommand. */
@@ -175,7 +180,11 @@ final class ClusterQueries {
   }
 
   private long offset(Node node) {
-    return node.is(NodeFlag.MYSELF) ? host.offset() : node.offset();
+    if (!node.is(NodeFlag.MYSELF)) {
+      return node.offset();
+    }
+    // Offset 0 keeps clients from sending reads to a replica.
+    return node.isReplica() && isLoading.getAsBoolean() ? 0 : host.offset();
   }
 
   private void endpoint(Call call, Node node) {

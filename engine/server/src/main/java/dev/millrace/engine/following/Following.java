@@ -263,7 +263,8 @@ public final class Following implements AutoCloseable {
             aof,
             rollbackProgress,
             new SecondDatasetRoom(SystemMemory.CURRENT::availableBytes));
-    SyncSpace space = new SyncSpace(aof, new ReplacedFiles(config.persistence::rdbFile));
+    SyncSpace space =
+        new SyncSpace(storage, new ReplacedFiles(config.persistence::rdbFile), executor);
     return new LinkFollower(
         config.replication,
         ownership,
@@ -298,6 +299,11 @@ public final class Following implements AutoCloseable {
   /** Called when startup has found an existing AOF to continue. */
   public void recovered() {
     role.recovered();
+  }
+
+  /** Called before the first client is served. A replica then reports a link that is down. */
+  public void beforeLoad() {
+    role.beforeLoad();
   }
 
   /**

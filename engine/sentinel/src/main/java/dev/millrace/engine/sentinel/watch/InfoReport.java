@@ -1,10 +1,13 @@
 package dev.millrace.engine.sentinel.watch;
 
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.client.Reply;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +58,7 @@ record InfoReport(
           Origin.UNKNOWN);
 
   private static final int MAX_TEXT = 64 * 1024;
+  private static final ReplicationId NO_ID = new ReplicationId("0".repeat(ReplicationId.LENGTH));
 
   /**
    * A replica as listed in its master's INFO.
@@ -129,31 +133,20 @@ record InfoReport(
   }
 
   /** All current and earlier replication IDs that the server reports. */
+  ReplicationHistory ids() {
+    ReplicationId id = Objects.requireNonNullElse(ReplicationId.tryParse(history.id()), NO_ID);
+    ReplicationHistory all = origin.allIds();
+    return all == null
+        ? ReplicationHistory.ofInfo(id, history.formerId(), history.formerEnd())
+        : all.adopt(id, history.offset());
+  }
+
+  /** The same IDs as text, oldest first. */
   List<String> historyIds() {
-    return Stream.concat(
-            origin.validUpTo().keySet().stream(), Stream.of(history.formerId(), history.id()))
+    Stream<String> earlier = ids().earlier().reversed().stream().map(each -> each.id().hex());
+    return Stream.concat(earlier, Stream.of(history.formerId(), history.id()))
         .filter(id -> !id.isEmpty())
         .toList();
-  }
-
-  /**
-   * The offset up to which this server's writes are also in the other server's replication history,
-   * by all IDs that they report; -1 if they share none.
-   */
-  long commonWith(InfoReport other) {
-    return historyIds().stream()
-        .mapToLong(id -> Math.min(history.offset(), Math.min(validUpTo(id), other.validUpTo(id))))
-        .max()
-        .orElse(-1);
-  }
-
-  private long validUpTo(String id) {
-    if (id.equals(history.id())) {
-      return Long.MAX_VALUE;
-    }
-    return id.equals(history.formerId())
-        ? history.formerEnd() - 1
-        : origin.validUpTo().getOrDefault(id, -1L);
   }
 
   /** The hosts of the server's replicas and of its master. */

@@ -4,9 +4,12 @@ import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.following.link.Succession;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.persistence.StreamStore;
+import dev.millrace.engine.promotion.LostDataRule;
+import dev.millrace.engine.promotion.LostDataRule.Dataset;
+import dev.millrace.engine.promotion.LostDataRule.Finding;
+import dev.millrace.engine.promotion.LostDataRule.Relation;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -20,12 +23,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 public final class LostMaster {
-  /**
-   * A master that is not known to have the replica's writes is suspected of having lost its data if
-   * the replica has more than {@value} times as many keys.
-   */
-  private static final int KEY_LOSS_RATIO = 2;
-
   private static final String ANOTHER_DATASET =
       "the master restarted without its data, or another server has its address";
 
@@ -74,17 +71,21 @@ public final class LostMaster {
     if (master == null) {
       return lastingReason(from);
     }
-    Succession succession = successionOf(master);
-    if (succession == Succession.CONTINUES || keyspace.size() == 0) {
+    Relation relation = find(master, LostDataRule.UNKNOWN_KEYS).relation();
+    if (relation == Relation.CONTINUES || keyspace.size() == 0) {
       return null;
     }
-    if (keepsIds && master.history().validUpTo(store.position().history().id()) < 0) {
-      refuse(from, ANOTHER_DATASET + " (it does not know this replica's replication ID)");
-    } else if (succession == Succession.BRANCHED
-        && !master.isReplica()
-        && from.history().outageMillis() < failoverWaitMillis) {
-      // After a longer outage, our own master may have branched, and no Sentinel will act.
-      refuse(from, ANOTHER_DATASET + " (it has other writes in place of this replica's)");
+    // After a longer outage, our own master may have branched, and no Sentinel will act.
+    boolean isPrompt = !master.isReplica() && from.history().outageMillis() < failoverWaitMillis;
+    boolean isAnother =
+        switch (relation) {
+          case CONTINUES, OLDER -> false;
+          case ANCESTOR, UNRELATED -> keepsIds;
+          case BRANCHED -> isPrompt;
+          case SIBLING -> keepsIds || isPrompt;
+        };
+    if (isAnother) {
+      refuse(from, ANOTHER_DATASET + " (its replication history: " + relation + ")");
     }
     return lastingReason(from);
   }
@@ -95,7 +96,8 @@ public final class LostMaster {
    * @param keys number of keys in that dataset
    */
   @Nullable String refusalOfDataset(MasterLink from, MasterHistory master, long keys) {
-    if (successionOf(master) == Succession.CONTINUES || keys * KEY_LOSS_RATIO >= keyspace.size()) {
+    Finding found = find(master, keys);
+    if (found.relation() == Relation.CONTINUES || !found.hasFewKeys()) {
       return null;
     }
     refuse(
@@ -105,8 +107,9 @@ public final class LostMaster {
     return lastingReason(from);
   }
 
-  private Succession successionOf(MasterHistory master) {
-    return master.successionOf(store.position().history(), store.stream().offset());
+  private Finding find(MasterHistory master, long keys) {
+    Dataset own = new Dataset(store.position().history(), store.stream().offset(), keyspace.size());
+    return LostDataRule.find(master.dataset(keys), own);
   }
 
   private void refuse(MasterLink from, String reason) {
