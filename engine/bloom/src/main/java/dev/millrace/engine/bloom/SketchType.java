@@ -10,6 +10,7 @@ import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.MachineMemory;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
+import dev.millrace.engine.memory.Staging;
 import dev.millrace.engine.struct.BlockWalks;
 import dev.millrace.engine.struct.Walk;
 import dev.millrace.engine.value.ModuleRdb;
@@ -86,7 +87,7 @@ abstract class SketchType implements ModuleType {
       ModuleRdb.readString(from);
       require(from.bytes() == bytes, "array length");
       append(bytes);
-      Memory.copy(from.address(), layout.array(head, Layout.arrays(head) - 1), bytes);
+      Staging.copy(from.address(), layout.array(head, Layout.arrays(head) - 1), bytes);
     }
 
     /** Stores the value at a command's first key, without a TTL. Returns the entry. */

@@ -6,6 +6,7 @@ import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
+import dev.millrace.engine.memory.Staging;
 import dev.millrace.engine.protocol.ReplyWriter;
 import dev.millrace.engine.value.ModuleRdb;
 import dev.millrace.engine.value.ValueSink;
@@ -188,7 +189,7 @@ final class TopKType extends SketchType {
   private void putItem(long head, long node, long item, int bytes) {
     long block = memory.allocate(itemBlockBytes(bytes));
     Memory.putInt(block, bytes);
-    Memory.copy(item, block + Integer.BYTES, bytes);
+    Staging.copy(item, block + Integer.BYTES, bytes);
     Memory.putByte(block + Integer.BYTES + bytes, (byte) 0);
     freeItem(head, node);
     Memory.putLong(node + ITEM, block);

@@ -2,6 +2,7 @@ package dev.millrace.engine.keyspace;
 
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
+import dev.millrace.engine.memory.Staging;
 import dev.millrace.engine.struct.BlockWalks;
 import org.jspecify.annotations.Nullable;
 
@@ -197,7 +198,7 @@ final class EntryStore {
   long createBlob(long from, long bytes, long capacity) {
     assert capacity >= bytes;
     long blob = memory.allocate(capacity);
-    Memory.copy(from, blob, bytes);
+    Staging.copy(from, blob, bytes);
     return blob;
   }
 

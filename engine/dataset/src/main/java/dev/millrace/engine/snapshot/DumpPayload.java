@@ -36,7 +36,7 @@ public final class DumpPayload implements AutoCloseable {
   private final RdbOutput out = new RdbOutput(null, BUFFER_BYTES, true);
   private final StringEncoder strings = new StringEncoder(out, false);
   private final RdbInput in = new RdbInput();
-  private final GrowingBuffer value = new GrowingBuffer(BUFFER_BYTES);
+  private final GrowingBuffer value = GrowingBuffer.staged(BUFFER_BYTES);
 
   private final RdbValueSource source = new RdbValueSource(in, value, true);
   private final PayloadSink sink = new PayloadSink(out, strings);

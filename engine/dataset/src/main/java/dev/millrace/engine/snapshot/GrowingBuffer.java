@@ -2,6 +2,7 @@ package dev.millrace.engine.snapshot;
 
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
+import dev.millrace.engine.memory.Staging;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,11 +13,22 @@ import org.jspecify.annotations.Nullable;
  */
 final class GrowingBuffer implements AutoCloseable {
   private final int initialBytes;
+  private final boolean isStaged;
   private @Nullable Region region;
   private long size;
 
   GrowingBuffer(int initialBytes) {
+    this(initialBytes, false);
+  }
+
+  private GrowingBuffer(int initialBytes, boolean isStaged) {
     this.initialBytes = initialBytes;
+    this.isStaged = isStaged;
+  }
+
+  /** Creates a buffer for the strings of values, which {@link Staging#copy} may take out of it. */
+  static GrowingBuffer staged(int initialBytes) {
+    return new GrowingBuffer(initialBytes, true);
   }
 
   /** The buffer's address, valid until the next append; 0 if not yet allocated. */
@@ -60,17 +72,27 @@ final class GrowingBuffer implements AutoCloseable {
     long doubled = full == null ? initialBytes : 2 * full.bytes();
     Region larger = new Region(Math.max(needed, doubled));
     if (full != null) {
-      Memory.copy(full.address(), larger.address(), size);
-      full.close();
+      Staging.move(full.address(), larger.address(), size);
+      unmap(full);
+    }
+    if (isStaged) {
+      Staging.open(larger.address(), larger.bytes());
     }
     region = larger;
     return larger;
   }
 
+  private void unmap(Region old) {
+    if (isStaged) {
+      Staging.close(old.address(), old.bytes());
+    }
+    old.close();
+  }
+
   @Override
   public void close() {
     if (region != null) {
-      region.close();
+      unmap(region);
       region = null;
     }
     size = 0;

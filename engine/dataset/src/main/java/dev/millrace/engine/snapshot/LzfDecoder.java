@@ -1,6 +1,7 @@
 package dev.millrace.engine.snapshot;
 
 import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.memory.Staging;
 
 /**
  * Decompresses an untrusted LZF string between off-heap buffers. Every read and write is checked.
@@ -24,7 +25,8 @@ final class LzfDecoder {
   private LzfDecoder() {}
 
   /**
-   * Decompresses {@code sourceBytes} bytes into exactly {@code targetBytes}.
+   * Decompresses {@code sourceBytes} bytes into exactly {@code targetBytes}. A source that is
+   * {@link Staging staged} is freed on the way.
    *
    * @return false if the input is corrupt; the target's content is then undefined
    */
@@ -33,45 +35,50 @@ final class LzfDecoder {
     long inEnd = source + sourceBytes;
     long out = target;
     long outEnd = target + targetBytes;
+    long kept = source;
     while (in < inEnd) {
-      int control = Memory.getByte(in++) & 0xff;
-      if (control < LITERAL_MAX) {
-        int run = control + 1;
-        if (run > inEnd - in || run > outEnd - out) {
+      kept = Staging.discardIfStaged(kept, in);
+      long stepEnd = Math.min(inEnd, in + Staging.STEP_BYTES);
+      while (in < stepEnd) {
+        int control = Memory.getByte(in++) & 0xff;
+        if (control < LITERAL_MAX) {
+          int run = control + 1;
+          if (run > inEnd - in || run > outEnd - out) {
+            return false;
+          }
+          if (inEnd - in >= LITERAL_MAX && outEnd - out >= LITERAL_MAX) {
+            copyTwoWords(in, out);
+            copyTwoWords(in + 2 * WORD, out + 2 * WORD);
+          } else {
+            Memory.copy(in, out, run);
+          }
+          in += run;
+          out += run;
+          continue;
+        }
+        int length = control >>> 5;
+        if (inEnd - in < (length == 7 ? 2 : 1)) {
           return false;
         }
-        if (inEnd - in >= LITERAL_MAX && outEnd - out >= LITERAL_MAX) {
-          copyTwoWords(in, out);
-          copyTwoWords(in + 2 * WORD, out + 2 * WORD);
-        } else {
-          Memory.copy(in, out, run);
+        if (length == 7) {
+          length += Memory.getByte(in++) & 0xff;
         }
-        in += run;
-        out += run;
-        continue;
+        length += 2;
+        int distance = ((control & 0x1f) << 8 | (Memory.getByte(in++) & 0xff)) + 1;
+        if (distance > out - target || length > outEnd - out) {
+          return false;
+        }
+        if (distance >= WORD && outEnd - out >= length + 2 * WORD) {
+          int copied = 0;
+          do {
+            copyTwoWords(out + copied - distance, out + copied);
+            copied += 2 * WORD;
+          } while (copied < length);
+        } else {
+          copyBack(out, distance, length);
+        }
+        out += length;
       }
-      int length = control >>> 5;
-      if (inEnd - in < (length == 7 ? 2 : 1)) {
-        return false;
-      }
-      if (length == 7) {
-        length += Memory.getByte(in++) & 0xff;
-      }
-      length += 2;
-      int distance = ((control & 0x1f) << 8 | (Memory.getByte(in++) & 0xff)) + 1;
-      if (distance > out - target || length > outEnd - out) {
-        return false;
-      }
-      if (distance >= WORD && outEnd - out >= length + 2 * WORD) {
-        int copied = 0;
-        do {
-          copyTwoWords(out + copied - distance, out + copied);
-          copied += 2 * WORD;
-        } while (copied < length);
-      } else {
-        copyBack(out, distance, length);
-      }
-      out += length;
     }
     return out == outEnd;
   }

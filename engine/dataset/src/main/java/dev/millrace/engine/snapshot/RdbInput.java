@@ -28,7 +28,7 @@ final class RdbInput implements AutoCloseable {
   private final @Nullable ByteBuffer view;
   private final @Nullable RdbReadAhead ahead;
   private final boolean checksum;
-  private final GrowingBuffer packed = new GrowingBuffer(64 << 10);
+  private final GrowingBuffer packed = GrowingBuffer.staged(64 << 10);
 
   /** The current chunk from the read-ahead thread. */
   private @Nullable RdbChunk chunk;

@@ -17,9 +17,9 @@ import java.util.StringJoiner;
  * Valkey 9.2, and newer ones that contain only known value types.
  *
  * <p>The source is a blocking channel: a file, a socket, or {@code Channels.newChannel(stream)}.
- * Memory use is one buffer plus the largest string, and grows only with bytes received, so a
- * corrupt length cannot exhaust memory. Corruption raises an {@link RdbFormatException} with the
- * offset; exceptions from the source propagate unchanged.
+ * Memory use is one buffer plus the current string until it is stored, and grows only with bytes
+ * received, so a corrupt length cannot exhaust memory. Corruption raises an {@link
+ * RdbFormatException} with the offset; exceptions from the source propagate unchanged.
  *
  * <p>The reader may buffer bytes past the end of the RDB, as in an AOF with an RDB preamble or a
  * replication stream. {@link #trailingBytes} returns them.
@@ -43,7 +43,7 @@ public final class RdbReader implements AutoCloseable {
   private final boolean checksum;
   private final RdbEntry entry = new RdbEntry();
   private final GrowingBuffer key = new GrowingBuffer(4 << 10);
-  private final GrowingBuffer value = new GrowingBuffer(64 << 10);
+  private final GrowingBuffer value = GrowingBuffer.staged(64 << 10);
   private final RdbValueSource values;
   private int version;
   private boolean isBlessed;

@@ -6,7 +6,8 @@ import java.io.IOException;
 
 /**
  * Receives the content of an RDB file in file order, on the reader's thread. An exception aborts
- * the read. Addresses are valid only during the call.
+ * the read. Addresses are valid only during the call, and storing a long value in a keyspace
+ * consumes it.
  *
  * <p>Expired keys are reported too, and the visitor decides whether to keep them. A replica keeps
  * them until its master sends a DEL.

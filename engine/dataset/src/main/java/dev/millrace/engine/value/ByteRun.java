@@ -2,6 +2,7 @@ package dev.millrace.engine.value;
 
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
+import dev.millrace.engine.memory.Staging;
 import dev.millrace.engine.struct.Element;
 
 /**
@@ -31,7 +32,7 @@ public final class ByteRun implements AutoCloseable {
 
   public void set(long address, int bytes) {
     reserve(bytes);
-    Memory.copy(address, block, bytes);
+    Staging.copy(address, block, bytes);
     length = bytes;
   }
 

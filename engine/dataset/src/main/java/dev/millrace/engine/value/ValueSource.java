@@ -1,5 +1,6 @@
 package dev.millrace.engine.value;
 
+import dev.millrace.engine.memory.Staging;
 import dev.millrace.engine.struct.ListpackValidation;
 import dev.millrace.engine.struct.ShortBackLengths;
 import java.io.IOException;
@@ -31,7 +32,7 @@ public interface ValueSource {
 
   /**
    * Reads and decompresses a string. It is available through {@link #address} and {@link #bytes}
-   * until the next read.
+   * until the next read, or until {@link Staging#copy} has stored it.
    */
   void string() throws IOException;
 

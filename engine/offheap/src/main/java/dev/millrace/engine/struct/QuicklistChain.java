@@ -3,6 +3,7 @@ package dev.millrace.engine.struct;
 import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
+import dev.millrace.engine.memory.Staging;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -168,7 +169,7 @@ abstract class QuicklistChain {
   final long plain(long address, int bytes) {
     long node = memory.allocate(QuicklistNode.HEADER_BYTES + (long) bytes);
     QuicklistNode.setPlain(node, bytes);
-    Memory.copy(address, QuicklistNode.content(node), bytes);
+    Staging.copy(address, QuicklistNode.content(node), bytes);
     return node;
   }
 

@@ -2,6 +2,7 @@ package dev.millrace.engine.value.hash;
 
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
+import dev.millrace.engine.memory.Staging;
 import dev.millrace.engine.struct.Dict;
 import dev.millrace.engine.struct.Element;
 
@@ -50,7 +51,7 @@ final class FieldItem {
       long expireAt) {
     long item = allocate(memory, fieldLength, valueLength, expireAt);
     Memory.copy(fieldAddress, fieldAddress(item), fieldLength);
-    Memory.copy(valueAddress, valueAddress(item), valueLength);
+    Staging.copy(valueAddress, valueAddress(item), valueLength);
     return item;
   }
 

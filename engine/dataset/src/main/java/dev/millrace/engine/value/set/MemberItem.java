@@ -2,6 +2,7 @@ package dev.millrace.engine.value.set;
 
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
+import dev.millrace.engine.memory.Staging;
 import dev.millrace.engine.struct.Dict;
 
 /**
@@ -34,7 +35,7 @@ public final class MemberItem {
   static long create(SlabAllocator memory, long address, int length) {
     long item = memory.allocate(bytes(length));
     putLength(item, length);
-    Memory.copy(address, address(item), length);
+    Staging.copy(address, address(item), length);
     return item;
   }
 

@@ -2,6 +2,7 @@ package dev.millrace.engine.value.sortedset;
 
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
+import dev.millrace.engine.memory.Staging;
 import dev.millrace.engine.struct.Dict;
 import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.struct.Tree;
@@ -52,7 +53,7 @@ final class ScoredItem {
 
   static long create(SlabAllocator memory, double score, long address, int length) {
     long item = allocate(memory, score, length);
-    Memory.copy(address, address(item), length);
+    Staging.copy(address, address(item), length);
     return item;
   }
 

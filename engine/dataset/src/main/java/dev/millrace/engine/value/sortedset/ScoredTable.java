@@ -81,7 +81,8 @@ final class ScoredTable {
 
   /** Adds a new member. The table stays consistent on failure. */
   void insert(double score, long address, int length) {
-    insert(ScoredItem.create(memory, score, address, length), Memory.hash(address, length));
+    long hash = Memory.hash(address, length);
+    insert(ScoredItem.create(memory, score, address, length), hash);
   }
 
   /**
@@ -104,8 +105,10 @@ final class ScoredTable {
 
   /** Adds a new member to the dict only; {@link #order} adds it to the tree later. */
   void insertUnordered(double score, long address, int length) {
+    // Hash first, because creating the item consumes a staged member.
+    long hash = Memory.hash(address, length);
     last = ScoredItem.create(memory, score, address, length);
-    items.insert(last, Memory.hash(address, length));
+    items.insert(last, hash);
   }
 
   /**

@@ -2,6 +2,7 @@ package dev.millrace.engine.value.stream;
 
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
+import dev.millrace.engine.memory.Staging;
 import dev.millrace.engine.value.ValueFormatException;
 import dev.millrace.engine.value.ValueSource;
 import java.io.IOException;
@@ -96,7 +97,7 @@ final class StreamRdb {
       long node = memory.allocate(StreamNodes.ID_BYTES + bytes);
       Memory.putLong(node, millis);
       Memory.putLong(node + 8, sequence);
-      Memory.copy(from.address(), StreamNodes.listpack(node), bytes);
+      Staging.copy(from.address(), StreamNodes.listpack(node), bytes);
       nodes.of(stream);
       if (!nodes.link(stream, node)) {
         memory.free(node);

@@ -11,6 +11,7 @@ import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
+import dev.millrace.engine.memory.Staging;
 import dev.millrace.engine.struct.Walk;
 import dev.millrace.engine.value.ModuleRdb;
 import dev.millrace.engine.value.ModuleType;
@@ -267,12 +268,14 @@ public final class JsonType implements ModuleType {
       throws IOException {
     try {
       read(version, from);
+      Staging.open(text.address(), text.length());
       return put(
           database, keyAddress, keyLength, hash, text.address(), text.length(), expireAtMillis);
     } catch (CommandError invalid) {
       throw ValueFormatException.skippableType(
           "an invalid JSON document (" + invalid.reply() + ")", NAME);
     } finally {
+      Staging.close(text.address(), text.length());
       text.clear();
     }
   }

@@ -1,6 +1,7 @@
 package dev.millrace.engine.json.document;
 
 import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.memory.Staging;
 
 /**
  * A large document is stored in chunks, called pieces. A piece holds only whole tokens, and never
@@ -95,7 +96,7 @@ final class Piece {
    */
   static void fill(long row, long block, long text) {
     Memory.putLong(row, block);
-    Memory.copy(text, block, length(row));
+    Staging.copy(text, block, length(row));
     Memory.fill(block + length(row), blockBytes(row) - length(row), (byte) 0);
   }
 

@@ -5,6 +5,7 @@ import dev.millrace.engine.json.text.Strings;
 import dev.millrace.engine.json.text.Text;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
+import dev.millrace.engine.memory.Staging;
 
 /**
  * Splits text into pieces, and applies edits to a large document by replacing only the pieces that
@@ -102,9 +103,11 @@ final class PieceWriter implements AutoCloseable {
   /** Splits text into pieces of about equal size, so that each has room for later edits. */
   private void split(long text, int length) {
     int parts = Math.ceilDiv(length, BYTES_MAX);
+    long kept = text;
     for (long at = text; at < text + length; ) {
       int size = parts == 1 ? length : Math.min(BYTES_MAX, length / parts + BYTES_MIN / 4);
       at = addPiece(at, text + length, size);
+      kept = Staging.discardIfStaged(kept, at);
     }
   }
 

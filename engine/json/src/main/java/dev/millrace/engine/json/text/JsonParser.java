@@ -2,6 +2,7 @@ package dev.millrace.engine.json.text;
 
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.memory.Staging;
 
 /**
  * Validates JSON (RFC 8259) and appends its canonical form to a {@link Text} buffer. Most input is
@@ -28,6 +29,9 @@ public final class JsonParser implements AutoCloseable {
    */
   private long run;
 
+  /** The input before this address has been freed, if it is {@link Staging staged}. */
+  private long kept;
+
   private int deepest;
 
   public JsonParser(Numbers numbers, Text out) {
@@ -46,6 +50,7 @@ public final class JsonParser implements AutoCloseable {
     limit = address + bytes;
     at = address;
     run = address;
+    kept = address;
     deepest = 0;
     try {
       value(0);
@@ -190,7 +195,10 @@ public final class JsonParser implements AutoCloseable {
   }
 
   private void copyRun() {
-    out.append(run, at - run);
+    if (at > run) {
+      Staging.copy(run, out.extend(at - run), at - run);
+    }
+    kept = Staging.discardIfStaged(kept, at);
     run = at;
   }
 

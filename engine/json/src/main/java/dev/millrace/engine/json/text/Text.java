@@ -4,6 +4,7 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
+import dev.millrace.engine.memory.Staging;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -100,7 +101,7 @@ public final class Text implements AutoCloseable {
     int kept = length;
     Region larger = new Region(Math.clamp(2 * needed, INITIAL_BYTES, BYTES_MAX));
     if (kept > 0) {
-      Memory.copy(address, larger.address(), kept);
+      Staging.move(address, larger.address(), kept);
     }
     close();
     region = larger;
