@@ -77,6 +77,16 @@ final class LzfEncoder {
     return putLiterals(size, block, literalsFrom, length);
   }
 
+  /** Like {@link #pack}, without looking for repetitions. */
+  int packAsLiterals(byte[] block, int length) {
+    return putLiterals(0, block, 0, length);
+  }
+
+  /** The size of the result of {@link #packAsLiterals}. */
+  static int literalBytes(int length) {
+    return length + Math.ceilDiv(length, LITERAL_RUN_MAX);
+  }
+
   private int newOrigin(int length) {
     if (nextOrigin > Integer.MAX_VALUE / 2) {
       Arrays.fill(seen, 0);

@@ -2,6 +2,7 @@ package dev.millrace.engine.snapshot;
 
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
+import dev.millrace.engine.memory.Staging;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
@@ -166,7 +167,7 @@ final class RdbOutput implements AutoCloseable {
       throw new IOException("a payload of more than 2 GiB");
     }
     Region larger = new Region(wanted);
-    Memory.copy(buffer.address(), larger.address(), position);
+    Staging.move(buffer.address(), larger.address(), position);
     buffer.close();
     buffer = larger;
   }

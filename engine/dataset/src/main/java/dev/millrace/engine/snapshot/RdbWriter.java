@@ -9,8 +9,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
 /**
- * Writes a version 10 RDB file to a channel through a single 256 KiB buffer, regardless of dataset
- * or value size.
+ * Writes a version 10 RDB file to a channel through a 256 KiB buffer. A string that is being
+ * compressed waits in {@link PackedBlocks}.
  *
  * <p>Call order: {@link #header}; for each database, {@link #database} and its keys; for each key,
  * optionally {@link #expiry} and {@link #idle} or {@link #frequency}, then {@link #string} or
@@ -38,6 +38,11 @@ public final class RdbWriter implements AutoCloseable {
     this.out = new RdbOutput(channel, BUFFER_BYTES, checksum);
     this.strings = new StringEncoder(out, compress, new LzfAttempts());
     this.checksum = checksum;
+  }
+
+  /** Bounds the memory for a long string. */
+  void overflowTo(PackedBlocks.Overflow overflow) {
+    strings.overflowTo(overflow);
   }
 
   /** Number of bytes written so far, including those still in the buffer. */

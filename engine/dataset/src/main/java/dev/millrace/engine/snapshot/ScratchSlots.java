@@ -27,7 +27,8 @@ final class ScratchSlots implements AutoCloseable {
 
   private final Path directory;
   private final Region buffer = new Region(SnapshotChannel.CHUNK_BYTES);
-  private final ByteBuffer view = buffer.view().order(ByteOrder.nativeOrder());
+  private final ByteBuffer view = buffer.view();
+  private final ByteBuffer word = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.nativeOrder());
   private final ArrayDeque<Integer> free = new ArrayDeque<>();
 
   /** The number of unread bytes in each chunk-sized slot of the scratch file. */
@@ -68,9 +69,17 @@ final class ScratchSlots implements AutoCloseable {
     write(position, chunk.view());
   }
 
+  /** Writes up to a chunk's worth of bytes to a slot of their own, and returns their extent. */
+  long put(ByteBuffer bytes) throws IOException {
+    long position = reserve();
+    unread[slot(position)] = bytes.limit();
+    write(position, bytes);
+    return extent(position, bytes.limit());
+  }
+
   /** Overwrites a long in the scratch file. {@link #take} must not have read that position yet. */
   void overwrite(long position, long value) throws IOException {
-    write(position, view.clear().putLong(value).flip());
+    write(position, word.clear().putLong(value).flip());
   }
 
   private void write(long position, ByteBuffer bytes) throws IOException {
@@ -84,10 +93,16 @@ final class ScratchSlots implements AutoCloseable {
    * bytes, valid until the next call.
    */
   long take(long extent) throws IOException {
+    take(extent, view);
+    return buffer.address();
+  }
+
+  /** Like {@link #take(long)}, into the caller's buffer. */
+  void take(long extent, ByteBuffer into) throws IOException {
     long position = position(extent);
-    view.clear().limit(bytes(extent));
-    while (view.hasRemaining()) {
-      if (file().read(view, position + view.position()) < 0) {
+    into.clear().limit(bytes(extent));
+    while (into.hasRemaining()) {
+      if (file().read(into, position + into.position()) < 0) {
         throw new EOFException("the scratch file of the snapshot is truncated");
       }
     }
@@ -96,7 +111,6 @@ final class ScratchSlots implements AutoCloseable {
     if (unread[slot] == 0) {
       free.push(slot);
     }
-    return buffer.address();
   }
 
   private static int slot(long position) {

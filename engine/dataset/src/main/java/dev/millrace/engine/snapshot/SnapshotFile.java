@@ -212,7 +212,9 @@ public final class SnapshotFile {
 
   private void encode(SnapshotEncoding encoding, RdbWriter writer, Progress progress)
       throws IOException, InterruptedException {
-    try (SpilledChunks spilled = new SpilledChunks(options.directory(), encoding)) {
+    try (ScratchSlots scratch = new ScratchSlots(options.directory())) {
+      SpilledChunks spilled = new SpilledChunks(scratch, encoding);
+      writer.overflowTo(new ScratchOverflow(scratch, spilled));
       while (!channel.wasAborted() && step(encoding, spilled)) {
         // Sleep for rdb-key-save-delay. The queue fills up meanwhile, which slows down the keyspace
         // scan too.
@@ -265,6 +267,51 @@ public final class SnapshotFile {
       store.delete(path);
     } catch (IOException e) {
       LOG.warn("Cannot delete the incomplete snapshot {}", path, e);
+    }
+  }
+
+  /**
+   * Keeps the compressed blocks of a long string in the scratch file. They take the slots that the
+   * string's own fragments have left, so the file hardly grows.
+   */
+  private final class ScratchOverflow implements PackedBlocks.Overflow {
+    private final ScratchSlots scratch;
+    private final SpilledChunks spilled;
+
+    ScratchOverflow(ScratchSlots scratch, SpilledChunks spilled) {
+      this.scratch = scratch;
+      this.spilled = spilled;
+    }
+
+    @Override
+    public long put(ByteBuffer page) throws IOException {
+      return scratch.put(page);
+    }
+
+    @Override
+    public void take(long extent, ByteBuffer into) throws IOException {
+      if (channel.wasAborted()) {
+        throw new IOException("the snapshot was cancelled");
+      }
+      // The whole string is written within one step, which can take seconds. Writers must not wait
+      // for that.
+      SnapshotChunk chunk;
+      while (channel.shouldSpill() && (chunk = takeQueued()) != null) {
+        try {
+          spilled.add(chunk);
+        } finally {
+          channel.recycle(chunk);
+        }
+      }
+      scratch.take(extent, into);
+    }
+
+    private @Nullable SnapshotChunk takeQueued() throws IOException {
+      try {
+        return channel.take();
+      } catch (InterruptedException e) {
+        throw new IOException("the snapshot was interrupted", e);
+      }
     }
   }
 

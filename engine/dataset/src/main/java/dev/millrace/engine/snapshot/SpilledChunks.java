@@ -2,7 +2,6 @@ package dev.millrace.engine.snapshot;
 
 import dev.millrace.engine.memory.Memory;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -23,7 +22,7 @@ import java.util.PriorityQueue;
  *
  * <p>Owned by: snapshot thread.
  */
-final class SpilledChunks implements AutoCloseable {
+final class SpilledChunks {
   /**
    * Consecutive fragments of a large value, stored as a linked list in the scratch file. Sorting a
    * value's chains by {@link #ORDER} puts its fragments in RDB order.
@@ -52,8 +51,8 @@ final class SpilledChunks implements AutoCloseable {
   private final Map<Integer, Value> incomplete = new HashMap<>();
   private final ArrayDeque<Ready> ready = new ArrayDeque<>();
 
-  SpilledChunks(Path directory, SnapshotEncoding encoding) {
-    this.scratch = new ScratchSlots(directory);
+  SpilledChunks(ScratchSlots scratch, SnapshotEncoding encoding) {
+    this.scratch = scratch;
     this.encoding = encoding;
   }
 
@@ -124,11 +123,6 @@ final class SpilledChunks implements AutoCloseable {
     if (!incomplete.isEmpty()) {
       throw new IllegalStateException("the snapshot was finished inside a large value");
     }
-  }
-
-  @Override
-  public void close() throws IOException {
-    scratch.close();
   }
 
   /** A large value whose fragments are waiting in the scratch file. */

@@ -9,17 +9,11 @@ import org.jspecify.annotations.Nullable;
  * characters) is integer-encoded. A string of more than 20 bytes is compressed if compression is
  * enabled and saves space. Anything else is written verbatim.
  *
- * <p>The compressed length precedes the data, so the output is buffered until the string ends. To
- * bound that buffer, strings over {@value #COMPRESSED_MAX_BYTES} bytes are not compressed.
- *
- * <p>A string longer than one block (64 KiB) is compressed only if its first block compresses well.
- * That choice is final, because the input is not retained. If a later block is incompressible, it
- * grows by 1/32.
+ * <p>A string longer than one block (64 KiB) is collected in {@link PackedBlocks} until it ends.
  *
  * <p>Owned by: one thread.
  */
 final class StringEncoder implements AutoCloseable {
-  static final int COMPRESSED_MAX_BYTES = 16 << 20;
 
   private static final int NUMBER_MAX_BYTES = 11;
   private static final int COMPRESSED_MIN_BYTES = 21;
@@ -37,7 +31,7 @@ final class StringEncoder implements AutoCloseable {
   private final @Nullable LzfAttempts attempts;
   private final LzfEncoder lzf = new LzfEncoder();
   private final byte[] block = new byte[LzfEncoder.BLOCK_BYTES];
-  private final GrowingBuffer packed = new GrowingBuffer(64 << 10);
+  private final PackedBlocks packed = new PackedBlocks(lzf, block);
   private final byte[] digits = new byte[20];
 
   private Mode mode = Mode.PLAIN;
@@ -62,6 +56,11 @@ final class StringEncoder implements AutoCloseable {
   /** Whether the strings that follow are to be compressed. */
   void compress(boolean wanted) {
     compress = wanted;
+  }
+
+  /** Bounds the memory for a long string. */
+  void overflowTo(PackedBlocks.Overflow overflow) {
+    packed.overflowTo(overflow);
   }
 
   /** Writes a string from contiguous memory. */
@@ -110,9 +109,12 @@ final class StringEncoder implements AutoCloseable {
       mode = Mode.SHORT;
     } else if (compress
         && bytes >= COMPRESSED_MIN_BYTES
-        && bytes <= COMPRESSED_MAX_BYTES
         && (attempts == null || attempts.shouldTry(bytes))) {
       mode = Mode.BLOCKS;
+      if (bytes > block.length) {
+        // The previous string may have ended with an exception.
+        packed.clear();
+      }
     } else {
       mode = Mode.PLAIN;
       out.putLength(bytes);
@@ -165,8 +167,13 @@ final class StringEncoder implements AutoCloseable {
       if (blockFill > 0) {
         packBlock();
       }
-      compressed(packed.size());
-      out.putBytes(packed.address(), packed.size());
+      boolean saves = packed.packedBytes() <= total - SAVED_MIN_BYTES;
+      if (saves) {
+        compressed(packed.packedBytes());
+      } else {
+        out.putLength(total);
+      }
+      packed.writeTo(out, saves);
       packed.clear();
       return;
     }
@@ -190,14 +197,7 @@ final class StringEncoder implements AutoCloseable {
   }
 
   private void packBlock() throws IOException {
-    int bytes = lzf.pack(block, blockFill);
-    if (packed.size() == 0 && bytes > blockFill - blockFill / 16) {
-      mode = Mode.PLAIN;
-      out.putLength(total);
-      out.putBytes(block, 0, blockFill);
-    } else {
-      packed.append(lzf.packed(), 0, bytes);
-    }
+    packed.add(blockFill);
     blockFill = 0;
   }
 

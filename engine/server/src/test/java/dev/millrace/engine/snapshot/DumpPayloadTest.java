@@ -154,6 +154,18 @@ class DumpPayloadTest {
     }
   }
 
+  @Test
+  void shouldCompressALongStringThatBeginsWithNoise() {
+    byte[] value = Arrays.copyOf(Bytes.noise(new SplittableRandom(1), 100_000), 17 << 20);
+    try (Bytes dump = Bytes.of(encode(value, true))) {
+      assertThat(dump.length()).isLessThan(1 << 20);
+      assertThat(payload.decode(dump.address(), dump.length()))
+          .isEqualTo(DumpPayload.Verdict.SOUND);
+      assertThat(Memory.equalAscii(payload.valueAddress(), (int) payload.valueLength(), value))
+          .isTrue();
+    }
+  }
+
   private byte[] encode(byte[] value, boolean compress) {
     try (Bytes bytes = Bytes.of(value)) {
       payload.encodeString(bytes.address(), bytes.length(), compress);

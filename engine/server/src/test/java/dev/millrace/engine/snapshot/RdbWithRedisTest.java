@@ -12,6 +12,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -44,7 +45,8 @@ class RdbWithRedisTest {
     byte[] mixed = Bytes.text(random, 400_000);
     System.arraycopy(Bytes.noise(random, 200_000), 0, mixed, 100_000, 200_000);
     keys.put("text, then noise, then text", mixed);
-    keys.put("beyond compression", Bytes.text(random, StringEncoder.COMPRESSED_MAX_BYTES + 1));
+    keys.put("above 16 MB", Bytes.text(random, PackedBlocks.MEMORY_BYTES_MAX + 1));
+    keys.put("noise, then zeros", Arrays.copyOf(Bytes.noise(random, 300_000), 2_000_000));
     Files.write(directory.resolve("dump.rdb"), RdbImage.write(keys, compress));
 
     assertThat(check(directory.resolve("dump.rdb"))).contains("RDB looks OK");

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -22,12 +23,16 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("server")
 class SnapshotFileTest {
@@ -90,6 +95,94 @@ class SnapshotFileTest {
             .isEqualTo((long) image.databases.getOrDefault(database, Map.of()).size());
       }
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 20, 1", "20, 20, 22", "20, 0, 21"})
+  void shouldCompressALongStringIfThatMakesItShorter(int noiseMb, int zerosMb, int fileMbMax)
+      throws Exception {
+    byte[] value =
+        Arrays.copyOf(
+            Bytes.noise(new SplittableRandom(1), noiseMb << 20), (noiseMb + zerosMb) << 20);
+    // One block that compresses does not make the whole string shorter.
+    Arrays.fill(value, 0, LzfEncoder.BLOCK_BYTES, (byte) 0);
+    SnapshotChannel channel = start(SnapshotStore.FILES, Options.DEFAULT);
+    put(channel, 0, "long", -1, value);
+    put(channel, 0, "next", -1, new byte[3 * CHUNK]);
+    channel.finish();
+    byte[] file = Files.readAllBytes(outcome().path());
+
+    assertThat(file.length).isLessThan(Math.min(fileMbMax << 20, value.length + CHUNK));
+    RdbImage image = RdbImage.read(file);
+    assertThat(image.item(0, "long").value().equals(RdbImage.latin(value))).isTrue();
+    assertThat(image.item(0, "next").value().equals("\0".repeat(3 * CHUNK))).isTrue();
+  }
+
+  @Test
+  void l7_shouldBoundItsMemoryAndDrainItsQueueWhileItWritesALongString() throws Exception {
+    byte[] value = Bytes.noise(new SplittableRandom(2), 3 * PackedBlocks.MEMORY_BYTES_MAX);
+    byte[] later = new byte[20 << 20];
+    CompletableFuture<Void> writing = new CompletableFuture<>();
+    CompletableFuture<Void> queued = new CompletableFuture<>();
+    AtomicLong mappedAtEnd = new AtomicLong();
+    SnapshotStore store =
+        watched(written -> {
+          if (writing.complete(null)) {
+            queued.join();
+          }
+          if (written < value.length) {
+            mappedAtEnd.set(Pages.mappedBytes() - mappedBefore);
+          }
+        });
+    SnapshotChannel channel = start(store, Options.DEFAULT);
+    put(channel, 0, "long", -1, value);
+    put(channel, 0, "fills the last chunk", -1, new byte[CHUNK]);
+    writing.get(60, TimeUnit.SECONDS);
+    put(channel, 0, "later", -1, later);
+    put(channel, 0, "last", -1, later);
+    queued.complete(null);
+    channel.finish();
+    RdbImage image = RdbImage.read(Files.readAllBytes(outcome().path()));
+
+    // 16 MB of blocks, and 20 MB of chunks that are queued or pooled.
+    assertThat(mappedAtEnd.get()).isLessThan(42L << 20);
+    assertThat(image.item(0, "long").value().equals(RdbImage.latin(value))).isTrue();
+    assertThat(image.item(0, "last").value().equals(RdbImage.latin(later))).isTrue();
+  }
+
+  /** A store that reports the length of the file before each write. */
+  private static SnapshotStore watched(LongConsumer beforeWrite) {
+    return new SnapshotStore() {
+      @Override
+      public Target create(Path path) throws IOException {
+        Target file = SnapshotStore.UNSYNCED_FILES.create(path);
+        return new Target() {
+          @Override
+          public int write(ByteBuffer bytes) throws IOException {
+            beforeWrite.accept(Files.size(path));
+            return file.write(bytes);
+          }
+
+          @Override
+          public void force() {}
+
+          @Override
+          public boolean isOpen() {
+            return file.isOpen();
+          }
+
+          @Override
+          public void close() throws IOException {
+            file.close();
+          }
+        };
+      }
+
+      @Override
+      public void delete(Path path) throws IOException {
+        Files.deleteIfExists(path);
+      }
+    };
   }
 
   private Options rateLimited(long bytesPerSecond) {
