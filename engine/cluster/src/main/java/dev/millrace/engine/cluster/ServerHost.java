@@ -230,6 +230,8 @@ final class ServerHost implements Host {
     } else {
       server().channels().publish(channel.address(), length, text.address(), text.bytes());
     }
+    channel.done();
+    text.done();
   }
 
   /** Frees the memory. The executor must have stopped. */

@@ -17,6 +17,7 @@ import java.io.IOException;
  * they accept a payload with annotations.
  *
  * <p>An instance encodes or decodes one payload at a time; the result is valid until the next call.
+ * A caller that may be the last for a long time ends with {@link #done}.
  *
  * <p>Owned by: executor thread.
  */
@@ -53,7 +54,7 @@ public final class DumpPayload implements AutoCloseable {
    * @param compress the setting {@code rdbcompression}
    */
   public void encodeString(long address, long bytes, boolean compress) {
-    out.restart();
+    restart();
     try {
       out.putByte(RdbFormat.TYPE_STRING);
       strings.compress(compress);
@@ -66,7 +67,7 @@ public final class DumpPayload implements AutoCloseable {
 
   /** Encodes a string value that is the decimal form of a number. */
   public void encodeInteger(long number) {
-    out.restart();
+    restart();
     try {
       out.putByte(RdbFormat.TYPE_STRING);
       strings.integer(number);
@@ -105,7 +106,7 @@ public final class DumpPayload implements AutoCloseable {
       encodeString(Entry.valueAddress(entry), Entry.valueLength(entry), compress);
       return true;
     }
-    out.restart();
+    restart();
     strings.compress(compress);
     form.save(types.of(entry), entry, sink);
     try {
@@ -113,7 +114,7 @@ public final class DumpPayload implements AutoCloseable {
       PayloadFooter.write(out);
       return true;
     } catch (IOException e) {
-      out.restart();
+      restart();
       return false;
     }
   }
@@ -221,6 +222,17 @@ public final class DumpPayload implements AutoCloseable {
   /** Number of bytes of the decoded string, when not {@link #isInteger}. */
   public long valueLength() {
     return in.stringLength();
+  }
+
+  /** Signals that the result is no longer in use, and frees the buffers if they have grown. */
+  public void done() {
+    restart();
+    value.clear();
+  }
+
+  private void restart() {
+    out.restart();
+    strings.reset();
   }
 
   /** Frees the buffers. */

@@ -63,6 +63,12 @@ final class StringEncoder implements AutoCloseable {
     packed.overflowTo(overflow);
   }
 
+  /** Drops a string that an exception has left unfinished. */
+  void reset() {
+    packed.clear();
+    taken = total;
+  }
+
   /** Writes a string from contiguous memory. */
   void put(long address, long bytes) throws IOException {
     begin(bytes);
@@ -111,10 +117,6 @@ final class StringEncoder implements AutoCloseable {
         && bytes >= COMPRESSED_MIN_BYTES
         && (attempts == null || attempts.shouldTry(bytes))) {
       mode = Mode.BLOCKS;
-      if (bytes > block.length) {
-        // The previous string may have ended with an exception.
-        packed.clear();
-      }
     } else {
       mode = Mode.PLAIN;
       out.putLength(bytes);

@@ -24,6 +24,7 @@ import dev.millrace.engine.protocol.ReplyPool;
 import dev.millrace.engine.protocol.ReplyWriter;
 import dev.millrace.engine.snapshot.DumpPayload;
 import dev.millrace.engine.value.ValueTypes;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
@@ -50,6 +51,9 @@ public final class Dataset implements AutoCloseable {
   public final Effects effects = new Effects();
   public final ReplyPool replies;
   public final DumpPayload payload = new DumpPayload();
+
+  /** The serialized values that MIGRATE is sending. Its network thread subtracts them. */
+  public final AtomicLong migratingBytes = new AtomicLong();
 
   /** Runs commands on this dataset. */
   public final Dispatching dispatching = new Dispatching();

@@ -72,12 +72,12 @@ final class MemoryFacts implements MemoryStatus {
 
   @Override
   public long clientBytes() {
-    return clients.bytesNow(false);
+    return clients.bytesNow(false) + dataset.migratingBytes.get();
   }
 
   @Override
   public long clientBufferBytes() {
-    return clients.bufferedBytesNow();
+    return clients.bufferedBytesNow() + dataset.migratingBytes.get();
   }
 
   @Override

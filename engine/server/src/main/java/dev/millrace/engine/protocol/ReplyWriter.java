@@ -5,6 +5,7 @@ import dev.millrace.engine.memory.Loan;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.MemoryRefusedError;
 import dev.millrace.engine.memory.RealText;
+import dev.millrace.engine.memory.Staging;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -122,6 +123,20 @@ public final class ReplyWriter extends ReplyChain {
     expect(length + BULK_FRAME_BYTES);
     header((byte) '$', length);
     raw(address, length);
+    crlf();
+  }
+
+  /** Like {@link #bulk(long, long)}, but frees the source on the way, as {@link Staging#move}. */
+  public void bulkMoved(long address, long length) {
+    expect(length + BULK_FRAME_BYTES);
+    header((byte) '$', length);
+    long kept = address;
+    for (long at = address; at < address + length; ) {
+      long step = Math.min(Staging.STEP_BYTES, address + length - at);
+      raw(at, step);
+      at += step;
+      kept = Staging.discard(kept, at);
+    }
     crlf();
   }
 

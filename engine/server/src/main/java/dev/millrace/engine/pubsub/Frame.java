@@ -3,6 +3,7 @@ package dev.millrace.engine.pubsub;
 import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
+import dev.millrace.engine.memory.Staging;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -21,18 +22,23 @@ public final class Frame implements AutoCloseable {
 
   /** Begins a message of that many elements. */
   public Frame begin(int elements) {
-    if (region.bytes() > BYTES_KEPT) {
-      region = region.exchange(BYTES);
-    }
-    used = 0;
+    done();
     header((byte) '>', elements);
     return this;
   }
 
   /** Starts a raw fragment without a message header. */
   public Frame beginPart() {
-    used = 0;
+    done();
     return this;
+  }
+
+  /** Empties the frame, and frees its memory if it has grown large. */
+  public void done() {
+    if (region.bytes() > BYTES_KEPT) {
+      region = region.exchange(BYTES);
+    }
+    used = 0;
   }
 
   /** Switches the message to RESP2 or RESP3. */
@@ -144,7 +150,7 @@ public final class Frame implements AutoCloseable {
       return;
     }
     Region larger = new Region(Math.max(needed, region.bytes() * 2));
-    Memory.copy(region.address(), larger.address(), used);
+    Staging.move(region.address(), larger.address(), used);
     region.close();
     region = larger;
   }

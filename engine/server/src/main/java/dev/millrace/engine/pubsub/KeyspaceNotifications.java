@@ -46,6 +46,8 @@ public final class KeyspaceNotifications implements KeyEventListener, AutoClosea
       channel("__keyevent@", database).raw(event);
       pubSub.publish(channel.address(), (int) channel.bytes(), keyAddress, keyLength);
     }
+    channel.done();
+    message.done();
   }
 
   @Override
@@ -80,6 +82,8 @@ public final class KeyspaceNotifications implements KeyEventListener, AutoClosea
       message.beginPart();
       publishWith(fields);
     }
+    channel.done();
+    message.done();
   }
 
   private static boolean hasLineBreak(long address, int length) {

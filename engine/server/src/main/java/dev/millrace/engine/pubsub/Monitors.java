@@ -146,6 +146,7 @@ public final class Monitors implements CallObserver, CommandGroup, AutoCloseable
     for (int i = 0; i < watching.size(); i++) {
       outbox.send(watching.get(i), line.address(), line.bytes());
     }
+    line.done();
   }
 
   private static String address(Client client) {

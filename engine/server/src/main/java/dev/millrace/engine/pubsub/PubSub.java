@@ -205,6 +205,7 @@ public final class PubSub implements AutoCloseable {
     }
     head.integer(subscriptionCount(client, kind));
     outbox.send(client, head.address(), head.bytes());
+    head.done();
   }
 
   /**
@@ -248,7 +249,7 @@ public final class PubSub implements AutoCloseable {
       channelBytes = length;
       table(Kind.PATTERN).forEach(patternVisitor);
     }
-    return receivers;
+    return endMessage();
   }
 
   /** As {@link #publish}, to a shard channel. */
@@ -266,6 +267,12 @@ public final class PubSub implements AutoCloseable {
     receivers = 0;
     head.begin(3).bulk("smessage");
     deliver(topic);
+    return endMessage();
+  }
+
+  private long endMessage() {
+    head.done();
+    tail.done();
     return receivers;
   }
 

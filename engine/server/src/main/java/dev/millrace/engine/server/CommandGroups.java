@@ -155,6 +155,7 @@ final class CommandGroups {
     return new MigrateCommand(
         core.clients(),
         core.dataset().payload,
+        core.dataset().migratingBytes,
         config.persistence.rdbcompression::value,
         new BackgroundThread(core.environment(), core.requests()::submit),
         new MigrateConnections(

@@ -463,6 +463,7 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
       return;
     }
     outbox.send(to, frame.address(), frame.bytes(), keys.address(), keys.bytes());
+    keys.done();
   }
 
   /** Returns an existing prefix of the client that overlaps {@code prefix}, or null. */

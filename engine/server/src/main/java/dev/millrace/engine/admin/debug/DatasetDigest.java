@@ -116,6 +116,8 @@ final class DatasetDigest {
       values.value(digest, payload.type(), payload.source());
     } catch (IOException e) {
       throw new UncheckedIOException("cannot decode a value that was just serialized", e);
+    } finally {
+      payload.done();
     }
   }
 

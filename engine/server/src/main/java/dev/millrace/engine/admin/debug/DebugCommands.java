@@ -286,6 +286,8 @@ public final class DebugCommands implements CommandGroup {
     }
     boolean compress = config.persistence.rdbcompression.value();
     boolean encoded = payload.encode(entry, new StoredTypes(call.keyspace()), compress);
+    int serialized = encoded ? payload.length() - PAYLOAD_FRAME_BYTES : Integer.MAX_VALUE;
+    payload.done();
     long idle = call.keyspace().inspection().idleSeconds(entry);
     call.reply()
         .simple(
@@ -294,7 +296,7 @@ public final class DebugCommands implements CommandGroup {
                 + " refcount:1 encoding:"
                 + call.keyspace().inspection().encodingName(entry)
                 + " serializedlength:"
-                + (encoded ? payload.length() - PAYLOAD_FRAME_BYTES : Integer.MAX_VALUE)
+                + serialized
                 + " lru:"
                 + ((call.nowMillis() / 1000 - idle) & LRU_CLOCK_MAX)
                 + " lru_seconds_idle:"

@@ -25,6 +25,7 @@ import dev.millrace.engine.snapshot.StoredTypes;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -72,6 +73,7 @@ public final class MigrateCommand implements CommandGroup {
 
   private final Clients clients;
   private final DumpPayload payload;
+  private final AtomicLong heldBytes;
   private final BooleanSupplier compresses;
   private final OffExecutor network;
   private final MigrateConnections connections;
@@ -88,6 +90,7 @@ public final class MigrateCommand implements CommandGroup {
   /**
    * Creates the command.
    *
+   * @param heldBytes counts the serialized values that wait for their target
    * @param network runs the blocking network I/O
    * @param clusterMode true in cluster mode. Keys are then sent with RESTORE-ASKING, so that the
    *     target accepts them while it is still importing their hash slot
@@ -95,6 +98,7 @@ public final class MigrateCommand implements CommandGroup {
   public MigrateCommand(
       Clients clients,
       DumpPayload payload,
+      AtomicLong heldBytes,
       BooleanSupplier compresses,
       OffExecutor network,
       MigrateConnections connections,
@@ -102,6 +106,7 @@ public final class MigrateCommand implements CommandGroup {
       boolean clusterMode) {
     this.clients = clients;
     this.payload = payload;
+    this.heldBytes = heldBytes;
     this.compresses = compresses;
     this.network = network;
     this.connections = connections;
@@ -172,7 +177,7 @@ public final class MigrateCommand implements CommandGroup {
     int timeoutMillis =
         (int) Math.min(timeout <= 0 ? DEFAULT_TIMEOUT_MILLIS : timeout, Integer.MAX_VALUE);
     Target target = new Target(call.text(1), call.text(2), timeoutMillis, credentials, database);
-    MigrateExchange exchange = new MigrateExchange(connections, target, clusterMode);
+    MigrateExchange exchange = new MigrateExchange(connections, target, clusterMode, heldBytes);
     List<byte[]> sent = new ArrayList<>();
     try {
       for (int i = firstKey; i <= lastKey; i++) {
@@ -181,6 +186,8 @@ public final class MigrateCommand implements CommandGroup {
     } catch (CommandError | MemoryRefusedError e) {
       exchange.close();
       throw e;
+    } finally {
+      payload.done();
     }
     if (sent.isEmpty()) {
       call.reply().simple("NOKEY");

@@ -4,6 +4,7 @@ import dev.millrace.engine.admin.migrate.MigrateConnections.Target;
 import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
+import dev.millrace.engine.memory.Staging;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
@@ -11,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +48,7 @@ final class MigrateExchange implements AutoCloseable {
 
   private final MigrateConnections connections;
   private final Target target;
+  private final AtomicLong heldBytes;
   private final byte[] restore;
   private final List<Region> values = new ArrayList<>();
   private final List<Request> restores = new ArrayList<>();
@@ -60,18 +63,22 @@ final class MigrateExchange implements AutoCloseable {
    *
    * @param clusterMode true in cluster mode. Keys are then sent with RESTORE-ASKING, so that the
    *     target accepts them while it is still importing their hash slot
+   * @param heldBytes counts the values until the exchange is closed
    */
-  MigrateExchange(MigrateConnections connections, Target target, boolean clusterMode) {
+  MigrateExchange(
+      MigrateConnections connections, Target target, boolean clusterMode, AtomicLong heldBytes) {
+    this.heldBytes = heldBytes;
     this.connections = connections;
     this.target = target;
     this.restore = ascii(clusterMode ? "RESTORE-ASKING" : "RESTORE");
   }
 
-  /** Adds a key to be restored on the target. */
+  /** Adds a key to be restored on the target. Consumes the payload, as {@link Staging#move}. */
   void restore(byte[] key, long ttlMillis, long payload, long bytes, boolean replaces) {
     Region value = new Region(bytes);
-    Memory.copy(payload, value.address(), bytes);
+    Staging.move(payload, value.address(), bytes);
     values.add(value);
+    heldBytes.addAndGet(bytes);
     restores.add(connection -> {
       RequestWriter out = connection.client().requests();
       out.beginCommand(replaces ? 5 : 4);
@@ -107,7 +114,11 @@ final class MigrateExchange implements AutoCloseable {
   /** Frees all values. */
   @Override
   public void close() {
-    values.forEach(Region::close);
+    for (Region value : values) {
+      value.close();
+      heldBytes.addAndGet(-value.bytes());
+    }
+    values.clear();
   }
 
   /** Sends all keys and reads the replies; closes the exchange. */

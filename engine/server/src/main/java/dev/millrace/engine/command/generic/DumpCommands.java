@@ -132,13 +132,25 @@ final class DumpCommands implements CommandGroup {
       call.reply().nullBulk();
       return;
     }
-    if (!payload.encodeUnlinked(entry, types(call), compresses.getAsBoolean())) {
-      throw TOO_LARGE;
+    try {
+      if (!payload.encodeUnlinked(entry, types(call), compresses.getAsBoolean())) {
+        throw TOO_LARGE;
+      }
+      call.reply().bulkMoved(payload.address(), payload.length());
+    } finally {
+      payload.done();
     }
-    call.reply().bulk(payload.address(), payload.length());
   }
 
   private void restore(Call call) {
+    try {
+      restoreKey(call);
+    } finally {
+      payload.done();
+    }
+  }
+
+  private void restoreKey(Call call) {
     readOptions(call);
     Database database = call.database();
     long hash = call.keyHash(1);

@@ -219,6 +219,7 @@ final class RenameCommands implements CommandGroup {
           .argument(payload.address(), payload.length())
           .argument("REPLACE")
           .argument("ABSTTL");
+      payload.done();
     }
   }
 
