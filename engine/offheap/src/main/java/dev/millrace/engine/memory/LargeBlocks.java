@@ -135,7 +135,7 @@ final class LargeBlocks {
   void unmapAll() {
     unmapUnlent();
     reservedBytes = 0;
-    loans.releaseReference();
+    loans.close();
   }
 
   private void unmapUnlent() {

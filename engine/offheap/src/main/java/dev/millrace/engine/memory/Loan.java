@@ -11,6 +11,7 @@ public final class Loan {
   private final Loans lender;
   private final AtomicInteger borrowers = new AtomicInteger();
   private long block;
+  private volatile boolean isFreed;
 
   Loan(Loans lender) {
     this.lender = lender;
@@ -31,7 +32,17 @@ public final class Loan {
     lender.releaseReference();
   }
 
+  /** Whether the allocator no longer counts the block, so that only its readers keep it. */
+  public boolean isOrphaned() {
+    return isFreed || lender.isClosed();
+  }
+
+  void freed() {
+    isFreed = true;
+  }
+
   void lend(long lent) {
+    isFreed = false;
     block = lent;
     borrowers.incrementAndGet();
   }

@@ -39,6 +39,8 @@ final class Loans {
    */
   private final AtomicInteger holders = new AtomicInteger(1);
 
+  private volatile boolean isClosed;
+
   /**
    * Creates an empty set of loans.
    *
@@ -89,6 +91,7 @@ final class Loans {
     if (loan == null) {
       free.accept(block);
     } else {
+      loan.freed();
       current.remove(loan);
       orphaned.add(loan);
     }
@@ -103,6 +106,16 @@ final class Loans {
         current.add(loan);
       }
     }
+  }
+
+  /** Called once, when the allocator closes. */
+  void close() {
+    isClosed = true;
+    releaseReference();
+  }
+
+  boolean isClosed() {
+    return isClosed;
   }
 
   /**

@@ -7,14 +7,17 @@ import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.CountedMemory;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.keyspace.UserData;
+import dev.millrace.engine.memory.Loan;
 import dev.millrace.engine.memory.MachineMemory;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.Statistics;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.ToLongFunction;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
@@ -30,7 +33,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A client's <em>buffered</em> memory is its unread replies, plus the requests that queue up
  * while the client is blocked or not reading. Buffered memory does not count toward {@code
- * maxmemory}; all other client memory does.
+ * maxmemory}; all other client memory does. A value that replies borrow is not counted while the
+ * dataset holds it, and afterwards for only one of its readers.
  *
  * <p>If {@code maxmemory} or {@code maxmemory-clients} is set, a client is measured after each
  * executor loop iteration in which it got a reply. That misses a large request that is still
@@ -63,6 +67,7 @@ final class ClientEviction implements Periodic {
    */
   private final List<Client> replied = new ArrayList<>();
 
+  private final Set<Loan> charged = new HashSet<>();
   private final CountedMemory sum = new CountedMemory();
   private long limitBytes = Long.MAX_VALUE;
   private long allCountedMillis;
@@ -106,6 +111,7 @@ final class ClientEviction implements Periodic {
 
   /** The bytes currently buffered by all non-replica clients. */
   long bufferedBytesNow() {
+    chargeOrphans();
     long bytes = 0;
     for (Client client : clients.all()) {
       bytes += client.isReplica() ? 0 : buffered(client, isReadingAhead(client));
@@ -115,6 +121,7 @@ final class ClientEviction implements Periodic {
 
   /** The current memory usage of either the replicas or all other clients. */
   long bytesNow(boolean replicas) {
+    chargeOrphans();
     long bytes = 0;
     for (Client client : clients.all()) {
       if (client.isReplica() == replicas) {
@@ -186,7 +193,19 @@ final class ClientEviction implements Periodic {
     }
   }
 
+  /**
+   * Assigns each value that only replies still hold to one reader. It is not divided among them,
+   * because as the buffer of the largest client, one value of any size fits the budget.
+   */
+  private void chargeOrphans() {
+    for (Client client : clients.all()) {
+      client.reply().borrowed().chargeOrphans(charged);
+    }
+    charged.clear();
+  }
+
   private void countAll() {
+    chargeOrphans();
     for (Client client : clients.all()) {
       count(client);
     }
@@ -224,7 +243,8 @@ final class ClientEviction implements Periodic {
   }
 
   private static long buffered(Client client, boolean readingAhead) {
-    return client.waitingBytes() + (readingAhead ? ClientMemory.requestBytes(client) : 0);
+    return ClientMemory.outputBytes(client)
+        + (readingAhead ? ClientMemory.requestBytes(client) : 0);
   }
 
   private long limitBytes() {

@@ -185,6 +185,10 @@ public abstract sealed class ReplyBuffer {
     if (target != null) {
       target.released(bytes);
     }
+    if (this instanceof Lent lent) {
+      // Last, for the order that BorrowedValues.sharedBytes relies on.
+      lent.isReturned = true;
+    }
   }
 
   abstract void recycle();
@@ -212,7 +216,11 @@ public abstract sealed class ReplyBuffer {
 
   /** A read-only, zero-copy view of a large value in the dataset. */
   static final class Lent extends ReplyBuffer {
-    private final Loan loan;
+    final Loan loan;
+    volatile boolean isReturned;
+
+    /** Whether the client is charged for the value's memory. Executor thread only. */
+    boolean isCharged;
 
     Lent(Loan loan, int bytes) {
       super(loan.block(), bytes);

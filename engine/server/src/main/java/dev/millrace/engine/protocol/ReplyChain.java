@@ -25,6 +25,7 @@ public abstract sealed class ReplyChain permits ReplyWriter {
 
   final ReplyPool pool;
   private final ReplySink sink;
+  private final BorrowedValues borrowed = new BorrowedValues();
   private @Nullable Bound bound;
   private boolean overflowed;
 
@@ -69,6 +70,11 @@ public abstract sealed class ReplyChain permits ReplyWriter {
    */
   public long bytesPending() {
     return tail == null ? 0 : sealedBytes + (at - tail.address());
+  }
+
+  /** The values that were appended without a copy and are not sent yet, flushed or not. */
+  public BorrowedValues borrowed() {
+    return borrowed;
   }
 
   /** Like {@link #bytesPending}, without the room for headers of unfinished collections. */
@@ -211,7 +217,8 @@ public abstract sealed class ReplyChain permits ReplyWriter {
       return;
     }
     ReplyBuffer last = Objects.requireNonNull(tail);
-    ReplyBuffer lent = new ReplyBuffer.Lent(value, length);
+    ReplyBuffer.Lent lent = new ReplyBuffer.Lent(value, length);
+    borrowed.add(lent);
     before.next = lent;
     lent.next = last;
     sealedBytes += length;

@@ -198,13 +198,60 @@ class SlowClientsTest {
       List<RespClient> readers = new ArrayList<>();
       for (int i = 0; i < 5; i++) {
         readers.add(RespClient.connect(server.port(), 4096));
-        readers.getLast().send("GET", "large");
+        readers.getLast().send("GETRANGE", "large", 1, -1);
       }
 
       awaitNumber(server, "stats", "evicted_clients", 2);
       awaitNumber(server, "clients", "connected_clients", 4);
       readers.forEach(RespClient::close);
     }
+  }
+
+  @Test
+  void readersOfOneValueShouldCountItOnceAndStayConnected() {
+    int bytes = 30 << 20;
+    try (InProcessServer server = start("--maxmemory-clients", "100mb")) {
+      server.client().call("SETRANGE", "large", bytes - 1, "x");
+      long used = server.infoNumber("memory", "used_memory");
+      List<RespClient> readers = IntStream.range(0, 5).mapToObj(_ -> slowGet(server)).toList();
+      assertThat(server.infoNumber("memory", "used_memory") - used).isLessThan(bytes / 4);
+      assertThat(sumOverClients(server, "omem")).isGreaterThan(5L * bytes);
+
+      server.client().call("DEL", "large");
+      awaitNumber(server, "memory", "lazyfree_pending_objects", 0);
+      for (RespClient reader : readers) {
+        assertThat(server.infoNumber("memory", "used_memory") - used)
+            .isBetween(-bytes / 4L, bytes / 4L);
+        assertThat(reader.readBytes(bytes + 2)[bytes - 1]).isEqualTo((byte) 'x');
+        reader.close();
+      }
+      await().until(() -> server.infoNumber("memory", "used_memory") < used - bytes / 2);
+      assertThat(server.infoNumber("stats", "evicted_clients")).isZero();
+    }
+  }
+
+  @Test
+  void l7_shouldCloseReadersOfDeletedValuesAboveTheTotalBufferLimit() {
+    try (InProcessServer server = start("--maxmemory", "1000000gb")) {
+      List<RespClient> readers = new ArrayList<>();
+      for (int i = 0; i < 5; i++) {
+        server.client().call("SETRANGE", "large", 100 << 20, "x");
+        readers.add(slowGet(server));
+        server.client().call("DEL", "large");
+      }
+
+      awaitNumber(server, "stats", "evicted_clients", 2);
+      awaitNumber(server, "clients", "connected_clients", 4);
+      readers.forEach(RespClient::close);
+    }
+  }
+
+  /** Returns a client that has read only the first line of the reply. */
+  private static RespClient slowGet(InProcessServer server) {
+    RespClient reader = RespClient.connect(server.port(), 64 << 10);
+    reader.send("GET", "large");
+    assertThat(reader.nextLine()).startsWith("$");
+    return reader;
   }
 
   @Test

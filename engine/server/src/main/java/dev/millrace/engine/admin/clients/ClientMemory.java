@@ -50,7 +50,13 @@ public final class ClientMemory {
   }
 
   public static long totalBytes(Client client) {
-    return stateBytes(client) + requestBytes(client) + client.waitingBytes();
+    return stateBytes(client) + requestBytes(client) + outputBytes(client);
+  }
+
+  /** Memory used by unsent output, without the values that it shares with others. */
+  public static long outputBytes(Client client) {
+    long shared = client.reply().borrowed().sharedBytes();
+    return Math.max(0, client.waitingBytes() - shared);
   }
 
   /** Memory used by the client's requests, including those already passed to the executor. */
