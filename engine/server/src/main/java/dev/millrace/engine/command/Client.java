@@ -72,6 +72,7 @@ public final class Client {
   private boolean outputPending;
   private Seen seen = Seen.NOTHING;
   private boolean gotMessage;
+  private final LargestOutput largestOutput = new LargestOutput();
   private int repliesHeld;
 
   private long writtenOffset;
@@ -546,6 +547,10 @@ public final class Client {
     return reply.bytesPending()
         + (deferredMessages == null ? 0 : deferredMessages.length())
         + (connection == null ? 0 : connection.bytesOutstanding());
+  }
+
+  public LargestOutput largestOutput() {
+    return largestOutput;
   }
 
   public CountedMemory counted() {

@@ -25,8 +25,9 @@ public final class BorrowedValues {
   }
 
   /**
-   * The part of the client's output whose memory is counted elsewhere. Read this before the size of
-   * the output: if a value is sent in between, the difference is then too low, and never too high.
+   * The part of the client's output whose memory is counted elsewhere, less the values that it is
+   * charged for. Read this before the size of the output: if a value is sent in between, the
+   * difference is then too low, and never too high.
    */
   public long sharedBytes() {
     forgetReturned();
@@ -45,8 +46,12 @@ public final class BorrowedValues {
     }
     chargedBytes = 0;
     for (Lent value : values) {
-      value.isCharged = !value.isReturned && value.loan.isOrphaned() && charged.add(value.loan);
-      chargedBytes += value.isCharged ? value.capacity() : 0;
+      value.isCharged =
+          value.keptBytes > 0
+              && !value.isReturned
+              && value.loan.isOrphaned()
+              && charged.add(value.loan);
+      chargedBytes += value.isCharged ? value.keptBytes : 0;
     }
   }
 
@@ -61,6 +66,6 @@ public final class BorrowedValues {
 
   private void forget(Lent value) {
     bytes -= value.capacity();
-    chargedBytes -= value.isCharged ? value.capacity() : 0;
+    chargedBytes -= value.isCharged ? value.keptBytes : 0;
   }
 }

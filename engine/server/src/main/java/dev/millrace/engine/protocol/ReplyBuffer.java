@@ -214,23 +214,30 @@ public abstract sealed class ReplyBuffer {
     }
   }
 
-  /** A read-only, zero-copy view of a large value in the dataset. */
+  /** A read-only, zero-copy view of a large value, or of a piece of it. */
   static final class Lent extends ReplyBuffer {
     final Loan loan;
+
+    /** The value's length if this is its last piece, which returns the loan; otherwise 0. */
+    final int keptBytes;
+
     volatile boolean isReturned;
 
     /** Whether the client is charged for the value's memory. Executor thread only. */
     boolean isCharged;
 
-    Lent(Loan loan, int bytes) {
-      super(loan.block(), bytes);
+    Lent(Loan loan, int from, int bytes, boolean isLast) {
+      super(loan.block() + from, bytes);
+      this.keptBytes = isLast ? from + bytes : 0;
       this.loan = loan;
       length = bytes;
     }
 
     @Override
     void recycle() {
-      loan.release();
+      if (keptBytes > 0) {
+        loan.release();
+      }
     }
   }
 

@@ -206,8 +206,11 @@ public abstract sealed class ReplyChain permits ReplyWriter {
   /**
    * Appends a value from the dataset without copying, and takes ownership of the {@link Loan}. If a
    * buffer allocation fails, the caller keeps ownership.
+   *
+   * @param pieceBytes in what steps the value stops counting as output while it is sent
    */
-  final void append(Loan value, int length) {
+  final void append(Loan value, int length, int pieceBytes) {
+    assert length > 0;
     ReplyBuffer before = Objects.requireNonNull(tail);
     // The value is appended as a read-only buffer. Allocate a writable buffer for the output that
     // follows the value.
@@ -217,10 +220,15 @@ public abstract sealed class ReplyChain permits ReplyWriter {
       return;
     }
     ReplyBuffer last = Objects.requireNonNull(tail);
-    ReplyBuffer.Lent lent = new ReplyBuffer.Lent(value, length);
-    borrowed.add(lent);
-    before.next = lent;
-    lent.next = last;
+    for (int from = 0; from < length; ) {
+      int bytes = Math.min(pieceBytes, length - from);
+      ReplyBuffer.Lent piece = new ReplyBuffer.Lent(value, from, bytes, from + bytes == length);
+      borrowed.add(piece);
+      before.next = piece;
+      before = piece;
+      from += bytes;
+    }
+    before.next = last;
     sealedBytes += length;
     if (bound != null && !bound.admits(sealedBytes)) {
       overflow(last);

@@ -145,9 +145,14 @@ public final class ReplyWriter extends ReplyChain {
    * sent or dropped.
    */
   public void bulk(Loan value, int length) {
+    bulk(value, length, length);
+  }
+
+  /** Like {@link #bulk(Loan, int)}; each piece stops counting as output once it is sent. */
+  public void bulk(Loan value, int length, int pieceBytes) {
     try {
       header((byte) '$', length);
-      append(value, length);
+      append(value, length, pieceBytes);
     } catch (MemoryRefusedError refused) {
       value.release();
       throw refused;

@@ -2,6 +2,7 @@ package dev.millrace.engine.pubsub;
 
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
+import dev.millrace.engine.command.LargestOutput;
 import dev.millrace.engine.config.OutputBufferLimits;
 import dev.millrace.engine.memory.HeapShare;
 import dev.millrace.engine.memory.MachineMemory;
@@ -19,8 +20,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>By default the {@code normal} client class has no limit, and Redis lets its output grow.
  * Millrace instead pauses such a client's commands at {@link #UNREAD_BYTES_MAX}. Push messages
- * (MONITOR, invalidations) cannot be paused, so the client is closed if they reach {@link
- * #NORMAL_BYTES_MAX}. The client is also closed if a single reply reaches {@link #REPLY_BYTES_MAX}.
+ * (MONITOR, invalidations) cannot be paused, so the client is closed if one arrives while more than
+ * {@link #NORMAL_BYTES_MAX} are unread, besides its {@link LargestOutput}. The client is also
+ * closed if a single reply reaches {@link #REPLY_BYTES_MAX}.
  *
  * <p>Owned by: executor thread.
  */
@@ -50,6 +52,10 @@ public final class Outbox implements OutputBound {
   private final Clients clients;
   private final Supplier<OutputBufferLimits> limits;
   private Supplier<@Nullable Client> running = () -> null;
+
+  /** The client whose output is growing by a message, and so not by a reply. */
+  private @Nullable Client receiver;
+
   private long closed;
   private long thresholdBytes = UNREAD_BYTES_MAX;
 
@@ -88,6 +94,9 @@ public final class Outbox implements OutputBound {
    * it and returns false.
    */
   public boolean admitsReply(Client client) {
+    if (client != receiver) {
+      client.largestOutput().add(client.reply().bytesPending());
+    }
     long hard = limitFor(client).hardBytes();
     return client.isReplica() || admits(client, hard == 0 ? REPLY_BYTES_MAX : hard);
   }
@@ -126,10 +135,38 @@ public final class Outbox implements OutputBound {
    * current reply.
    */
   void sendMessage(Client client, long head, long headBytes, long tail, long tailBytes) {
+    write(client, head, headBytes, tail, tailBytes, defers(client, headBytes + tailBytes));
+  }
+
+  /** Sends a message whose last element is shared. */
+  void sendMessage(Client client, Frame head, Frame channel, SharedMessage message) {
+    long bytes = head.bytes() + channel.bytes() + message.bytes();
+    if (defers(client, bytes) && (client.isRunning() || HeapShare.fits(bytes))) {
+      try (Frame tail = new Frame()) {
+        tail.raw(channel.address(), channel.bytes()).bulk(message.address(), message.bytes());
+        write(client, head.address(), head.bytes(), tail.address(), tail.bytes(), true);
+      }
+      return;
+    }
+    if (!beginMessage(client)) {
+      return;
+    }
+    if (client.dropsReplies()) {
+      // It runs no command, so nothing will be discarded.
+      client.flushDeferredMessages();
+    }
+    client.reply().raw(head.address(), head.bytes());
+    client.reply().raw(channel.address(), channel.bytes());
+    message.writeTo(client.reply());
+    client.largestOutput().addShared(message.number(), bytes);
+    endMessage(client);
+  }
+
+  /** Whether a message of this size would wait until the client's command has ended. */
+  private boolean defers(Client client, long bytes) {
     // Deferred messages are stored on the Java heap, so defer only if the heap has room.
-    boolean deferred =
-        client == running.get() && HeapShare.fits(client.waitingBytes() + headBytes + tailBytes);
-    write(client, head, headBytes, tail, tailBytes, deferred || client.dropsReplies());
+    return client.dropsReplies()
+        || (client == running.get() && HeapShare.fits(client.waitingBytes() + bytes));
   }
 
   /** Whether the client's unread output exceeds half of the lowest limit that would close it. */
@@ -149,8 +186,7 @@ public final class Outbox implements OutputBound {
 
   private void write(
       Client client, long head, long headBytes, long tail, long tailBytes, boolean deferred) {
-    if (client.isClosing() || client.isReplica()) {
-      // Drop the message. A replica must receive nothing but the replication stream (law L1).
+    if (!beginMessage(client)) {
       return;
     }
     if (deferred) {
@@ -160,19 +196,35 @@ public final class Outbox implements OutputBound {
       client.reply().raw(head, headBytes);
       client.reply().raw(tail, tailBytes);
     }
-    client.gotMessage(true);
-    clients.wrote(client);
-    check(client);
+    client.largestOutput().add(headBytes + tailBytes);
+    endMessage(client);
   }
 
-  /** Closes the client if its pending output exceeds its limit. */
-  public void check(Client client) {
-    Connection connection = client.connection();
-    if (connection == null || client.isClosing()) {
-      return;
+  /** Whether the client takes another message. Closes it if it has left too many unread. */
+  private boolean beginMessage(Client client) {
+    if (client.isClosing() || client.isReplica()) {
+      // Drop the message. A replica must receive nothing but the replication stream (law L1).
+      return false;
     }
+    Connection connection = client.connection();
+    if (connection != null
+        && limitFor(client).hardBytes() == 0
+        && client.largestOutput().besides(client.waitingBytes()) > NORMAL_BYTES_MAX) {
+      close(client, connection);
+      return false;
+    }
+    receiver = client;
+    return true;
+  }
+
+  private void endMessage(Client client) {
+    receiver = null;
+    client.gotMessage(true);
+    clients.wrote(client);
     long hard = limitFor(client).hardBytes();
-    boolean _ = admits(client, hard == 0 ? NORMAL_BYTES_MAX : hard);
+    if (hard != 0 && !client.isClosing()) {
+      boolean _ = admits(client, hard);
+    }
   }
 
   /**

@@ -15,7 +15,8 @@ import java.util.function.Consumer;
 /**
  * Tracks subscriptions and delivers messages. A message is encoded once and copied into each
  * subscriber's reply buffers, after its earlier replies. Publishing costs one lookup, one match per
- * pattern and one copy per subscriber, and does not allocate.
+ * pattern and one copy per subscriber, and does not allocate. A long message is a {@link
+ * SharedMessage} instead.
  *
  * <p>Owned by: executor thread.
  */
@@ -24,6 +25,7 @@ public final class PubSub implements AutoCloseable {
   private final Map<Kind, TopicTable> topics = new EnumMap<>(Kind.class);
   private final Frame head = new Frame();
   private final Frame tail = new Frame();
+  private final SharedMessage shared;
 
   // These fields hold the state of the current PUBLISH. A lambda that captured this state would be
   // allocated on every call.
@@ -38,6 +40,7 @@ public final class PubSub implements AutoCloseable {
   /** Starts with no subscriptions. Channel names are allocated from {@code memory}. */
   public PubSub(SlabAllocator memory, Outbox outbox) {
     this.outbox = outbox;
+    this.shared = new SharedMessage(memory);
     for (Kind kind : Kind.values()) {
       topics.put(kind, new TopicTable(memory));
     }
@@ -237,19 +240,21 @@ public final class PubSub implements AutoCloseable {
     if (topic == null && patterns() == 0) {
       return 0;
     }
-    tail.beginPart().bulk(name, length).bulk(message, messageBytes);
-    delivery = how;
-    receivers = 0;
-    if (topic != null) {
-      head.begin(3).bulk("message");
-      deliver(topic);
+    try {
+      beginMessage(name, length, message, messageBytes, how);
+      if (topic != null) {
+        head.begin(3).bulk("message");
+        deliver(topic);
+      }
+      if (patterns() > 0) {
+        channel = name;
+        channelBytes = length;
+        table(Kind.PATTERN).forEach(patternVisitor);
+      }
+      return receivers;
+    } finally {
+      endMessage();
     }
-    if (patterns() > 0) {
-      channel = name;
-      channelBytes = length;
-      table(Kind.PATTERN).forEach(patternVisitor);
-    }
-    return endMessage();
   }
 
   /** As {@link #publish}, to a shard channel. */
@@ -262,18 +267,31 @@ public final class PubSub implements AutoCloseable {
     if (topic == null) {
       return 0;
     }
-    tail.beginPart().bulk(name, length).bulk(message, messageBytes);
-    delivery = how;
-    receivers = 0;
-    head.begin(3).bulk("smessage");
-    deliver(topic);
-    return endMessage();
+    try {
+      beginMessage(name, length, message, messageBytes, how);
+      head.begin(3).bulk("smessage");
+      deliver(topic);
+      return receivers;
+    } finally {
+      endMessage();
+    }
   }
 
-  private long endMessage() {
+  private void beginMessage(long name, int length, long message, long messageBytes, Delivery how) {
+    delivery = how;
+    receivers = 0;
+    tail.beginPart().bulk(name, length);
+    if (messageBytes < SharedMessage.BYTES_MIN) {
+      tail.bulk(message, messageBytes);
+    } else {
+      shared.open(message, messageBytes);
+    }
+  }
+
+  private void endMessage() {
+    shared.close();
     head.done();
     tail.done();
-    return receivers;
   }
 
   private void publishToPattern(Topic pattern) {
@@ -292,7 +310,11 @@ public final class PubSub implements AutoCloseable {
         continue;
       }
       head.protocol(client.reply().protocol());
-      outbox.sendMessage(client, head.address(), head.bytes(), tail.address(), tail.bytes());
+      if (shared.isOpen()) {
+        outbox.sendMessage(client, head, tail, shared);
+      } else {
+        outbox.sendMessage(client, head.address(), head.bytes(), tail.address(), tail.bytes());
+      }
       receivers++;
     }
   }

@@ -81,6 +81,7 @@ final class Rounds {
                         expiry,
                         defrag,
                         server.observers().hotKeys(),
+                        _ -> core.dataset().clientMemory.freeReturnedLoans(),
                         limits.roomCheck())),
             List.of(
                 core.scripts().footprint(),
