@@ -195,9 +195,7 @@ public final class JsonParser implements AutoCloseable {
   }
 
   private void copyRun() {
-    if (at > run) {
-      Staging.copy(run, out.extend(at - run), at - run);
-    }
+    out.appendStaged(run, at - run);
     kept = Staging.discardIfStaged(kept, at);
     run = at;
   }

@@ -1,6 +1,7 @@
 package dev.millrace.engine.json.text;
 
 import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.memory.Staging;
 
 /**
  * Parses and formats JSON strings. The canonical form is UTF-8. It escapes only quotes, backslashes
@@ -101,7 +102,9 @@ public final class Strings {
   public static long canonical(long at, long limit, Text out) {
     byte quote = Memory.getByte(at++);
     out.append('"');
+    long kept = at;
     while (at < limit) {
+      kept = Staging.discardIfStaged(kept, at);
       byte octet = Memory.getByte(at);
       long next;
       if (octet == quote) {
@@ -114,7 +117,7 @@ public final class Strings {
         next = at + 1;
       } else {
         next = plainEnd(at, quote == '"' ? limit : at + (octet < 0 ? sequenceBytes(at, limit) : 1));
-        out.append(at, next - at);
+        out.appendStaged(at, next - at);
       }
       if (next == at) {
         break;

@@ -75,6 +75,13 @@ public final class Text implements AutoCloseable {
     }
   }
 
+  /** Like {@link #append(long, long)}, but consumes a source that is {@link Staging staged}. */
+  void appendStaged(long from, long bytes) {
+    if (bytes > 0) {
+      Staging.copy(from, extend(bytes), bytes);
+    }
+  }
+
   public void append(String ascii) {
     long to = extend(ascii.length());
     for (int i = 0; i < ascii.length(); i++) {

@@ -7,10 +7,12 @@ import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.json.JsonPlugin;
 import dev.millrace.engine.json.text.JsonParser;
 import dev.millrace.engine.json.text.Numbers;
+import dev.millrace.engine.json.text.Strings;
 import dev.millrace.engine.json.text.Text;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Staging;
 import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -24,7 +26,28 @@ class StagedTextTest {
   @ParameterizedTest
   @ValueSource(strings = {"{\"a\":\"$\"}", "{\"a\": \"$\"}"})
   void theParserShouldFreeStagedInput(String element) {
-    String document = document(element);
+    assertParsesAndFrees(document(element));
+  }
+
+  @Test
+  void theParserShouldFreeOneLongStringWithEscapes() {
+    String string = "\"" + "line\\n".repeat((int) Staging.STEP_BYTES / 3) + "\"";
+    try (Text in = new Text();
+        Text out = new Text()) {
+      in.append(string);
+      Staging.open(in.address(), in.length());
+      Strings.canonical(in.address(), in.address() + in.length(), out);
+      Staging.close(in.address(), in.length());
+
+      assertThat(
+              Memory.equalAscii(
+                  out.address(), out.length(), string.getBytes(StandardCharsets.US_ASCII)))
+          .isTrue();
+      assertThat(in.at(in.length() / 4)).isZero();
+    }
+  }
+
+  private static void assertParsesAndFrees(String document) {
     try (Text in = new Text();
         Text out = new Text();
         JsonParser parser = new JsonParser(new Numbers(), out)) {
