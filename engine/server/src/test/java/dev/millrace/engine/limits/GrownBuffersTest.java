@@ -46,7 +46,7 @@ class GrownBuffersTest {
   private void assertGivesBack(Runnable command) {
     long before = mappedBytes();
     command.run();
-    await().pollInSameThread().until(() -> mappedBytes() - before < BYTES);
+    await().pollInSameThread().until(() -> mappedBytes() - before < BYTES * 3L / 4);
   }
 
   @Test
