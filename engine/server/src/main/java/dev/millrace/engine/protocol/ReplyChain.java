@@ -25,6 +25,7 @@ public abstract sealed class ReplyChain permits ReplyWriter {
 
   final ReplyPool pool;
   private final ReplySink sink;
+  private final BorrowedValues borrowed = new BorrowedValues();
   private @Nullable Bound bound;
   private boolean overflowed;
 
@@ -69,6 +70,11 @@ public abstract sealed class ReplyChain permits ReplyWriter {
    */
   public long bytesPending() {
     return tail == null ? 0 : sealedBytes + (at - tail.address());
+  }
+
+  /** The values that were appended without a copy and are not sent yet, flushed or not. */
+  public BorrowedValues borrowed() {
+    return borrowed;
   }
 
   /** Like {@link #bytesPending}, without the room for headers of unfinished collections. */
@@ -200,8 +206,11 @@ public abstract sealed class ReplyChain permits ReplyWriter {
   /**
    * Appends a value from the dataset without copying, and takes ownership of the {@link Loan}. If a
    * buffer allocation fails, the caller keeps ownership.
+   *
+   * @param pieceBytes in what steps the value stops counting as output while it is sent
    */
-  final void append(Loan value, int length) {
+  final void append(Loan value, int length, int pieceBytes) {
+    assert length > 0;
     ReplyBuffer before = Objects.requireNonNull(tail);
     // The value is appended as a read-only buffer. Allocate a writable buffer for the output that
     // follows the value.
@@ -211,9 +220,15 @@ public abstract sealed class ReplyChain permits ReplyWriter {
       return;
     }
     ReplyBuffer last = Objects.requireNonNull(tail);
-    ReplyBuffer lent = new ReplyBuffer.Lent(value, length);
-    before.next = lent;
-    lent.next = last;
+    for (int from = 0; from < length; ) {
+      int bytes = Math.min(pieceBytes, length - from);
+      ReplyBuffer.Lent piece = new ReplyBuffer.Lent(value, from, bytes, from + bytes == length);
+      borrowed.add(piece);
+      before.next = piece;
+      before = piece;
+      from += bytes;
+    }
+    before.next = last;
     sealedBytes += length;
     if (bound != null && !bound.admits(sealedBytes)) {
       overflow(last);

@@ -5,6 +5,7 @@ import dev.millrace.engine.memory.Loan;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.MemoryRefusedError;
 import dev.millrace.engine.memory.RealText;
+import dev.millrace.engine.memory.Staging;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -125,14 +126,33 @@ public final class ReplyWriter extends ReplyChain {
     crlf();
   }
 
+  /** Like {@link #bulk(long, long)}, but frees the source on the way, as {@link Staging#move}. */
+  public void bulkMoved(long address, long length) {
+    expect(length + BULK_FRAME_BYTES);
+    header((byte) '$', length);
+    long kept = address;
+    for (long at = address; at < address + length; ) {
+      long step = Math.min(Staging.STEP_BYTES, address + length - at);
+      raw(at, step);
+      at += step;
+      kept = Staging.discard(kept, at);
+    }
+    crlf();
+  }
+
   /**
    * Writes a bulk string without copying the value. The {@link Loan} is returned once the reply is
    * sent or dropped.
    */
   public void bulk(Loan value, int length) {
+    bulk(value, length, length);
+  }
+
+  /** Like {@link #bulk(Loan, int)}; each piece stops counting as output once it is sent. */
+  public void bulk(Loan value, int length, int pieceBytes) {
     try {
       header((byte) '$', length);
-      append(value, length);
+      append(value, length, pieceBytes);
     } catch (MemoryRefusedError refused) {
       value.release();
       throw refused;
