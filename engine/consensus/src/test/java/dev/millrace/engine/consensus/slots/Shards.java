@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -38,6 +39,7 @@ final class Shards {
   final ModelVoter register;
   private final List<String> directives;
   private final Map<Service, String> ids = new HashMap<>();
+  private final Set<Service> bypassed = new LinkedHashSet<>();
 
   Shards(World world, int nodeTimeoutMillis, String... more) {
     this.world = world;
@@ -81,6 +83,13 @@ final class Shards {
         IntStream.rangeClosed(1, size)
             .mapToObj(number -> new Service(world, name + number, Mode.STANDALONE, directives))
             .toList();
+    for (Service node : nodes) {
+      node.onLogLine(line -> {
+        if (line.contains("A restarted node was elected while this one was away")) {
+          bypassed.add(node);
+        }
+      });
+    }
     Shard shard = new Shard(name, nodes, register);
     all.add(shard);
     return shard;
@@ -155,7 +164,25 @@ final class Shards {
 
   /** Waits until all nodes are in sync and agree that each slot belongs to one leader. */
   void awaitHealthy() {
-    await(this::problem);
+    await(() -> {
+      replaceBypassedNodes();
+      return problem();
+    });
+  }
+
+  /**
+   * Follows the runbook "All nodes were down" for a node that keeps its unacknowledged writes,
+   * because it returned after an election had stopped waiting for it.
+   */
+  private void replaceBypassedNodes() {
+    for (Service node : List.copyOf(bypassed)) {
+      node.wipe();
+      bypassed.remove(node);
+      nodes().stream()
+          .filter(other -> other != node)
+          .forEach(other -> order(other, "CLUSTER FORGET " + idOf(node)));
+      node.start();
+    }
   }
 
   /** Waits until the check names no problem. */
