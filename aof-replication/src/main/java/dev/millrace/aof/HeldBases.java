@@ -33,6 +33,7 @@ final class HeldBases {
   private volatile List<BaseInfo> bases = List.of();
   private volatile boolean beganEmpty;
   private volatile long beganAt;
+  private volatile long fetchedUpTo;
 
   HeldBases(
       SegmentStore store,
@@ -74,15 +75,22 @@ final class HeldBases {
     return beganAt;
   }
 
+  /** The segments before this offset were fetched from another server. */
+  long fetchedUpTo() {
+    return fetchedUpTo;
+  }
+
   /** Records that the AOF has got an older segment. */
-  void extendedTo(long offset) {
-    beganAt = Math.min(beganAt, offset);
+  void extendedBy(long start, long end) {
+    beganAt = Math.min(beganAt, start);
+    fetchedUpTo = Math.max(fetchedUpTo, end);
   }
 
   /** Takes the bases of an AOF that was replaced on disk. */
   void replace(RecoveredLog found) {
     beganEmpty = found.beganEmpty() && found.bases().stream().allMatch(base -> base.start() > 0);
     beganAt = found.beganAt();
+    fetchedUpTo = found.fetchedUpTo();
     replace(found.bases());
   }
 

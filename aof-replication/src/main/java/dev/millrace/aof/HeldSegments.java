@@ -53,6 +53,7 @@ final class HeldSegments {
   private volatile SegmentIndex index = new SegmentIndex(new Segment[0]);
   private volatile long followedFrom = Long.MAX_VALUE;
   private volatile List<Claim> claims = List.of();
+  private volatile long absentFrom = Long.MAX_VALUE;
   // firstHeld is the lowest offset that a reader may still pin (protect from deletion). It is
   // raised before a segment is deleted.
   private volatile long firstHeld;
@@ -238,6 +239,11 @@ final class HeldSegments {
     claims = all;
   }
 
+  /** See {@link LogRetention#absentFrom}. */
+  void absentFrom(long offset) {
+    absentFrom = offset;
+  }
+
   /** Appends a new open segment. Called by the journal thread, without the AOF's lock. */
   synchronized void add(Segment segment) {
     Segment[] all = Arrays.copyOf(segments, segments.length + 1);
@@ -254,7 +260,7 @@ final class HeldSegments {
         segments[0].start());
     segments = withOlder(older);
     firstHeld = older.start();
-    bases.extendedTo(older.start());
+    bases.extendedBy(older.start(), older.end(0));
   }
 
   private Segment[] withOlder(Segment older) {
@@ -443,6 +449,14 @@ final class HeldSegments {
     long nowMillis = options.environment().monotonicMillis();
     // Spare bases count towards the free-space limit, but not towards the retention size.
     long spareBytes = spare.stream().mapToLong(BaseInfo::bytes).sum();
+    long oldestEnd = all[0].end(written);
+    // The second case is a segment that is about to be fetched.
+    boolean isFetched = oldestEnd <= bases.fetchedUpTo() || all[0].start() < segments[0].start();
+    boolean outlastsSize =
+        RestoreBases.needsOldest(all, bases.all(), startsEmpty(), written, options)
+            || (isFetched
+                && absentFrom < oldestEnd
+                && Retention.isWithinPeakSize(all, bases.all(), written, options));
     return store.isInMemory()
         ? Retention.reasonToRetireInMemory(all, written, nowMillis)
         : Retention.reasonToRetire(
@@ -451,7 +465,7 @@ final class HeldSegments {
             written,
             neededFrom,
             freeBytes - spareBytes,
-            RestoreBases.needsOldest(all, bases.all(), startsEmpty(), written, options)
+            outlastsSize
                 ? options.withRetention(Long.MAX_VALUE, options.retentionMillis())
                 : options,
             nowMillis);

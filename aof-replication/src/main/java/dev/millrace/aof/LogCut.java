@@ -102,6 +102,7 @@ public final class LogCut implements AutoCloseable {
           log.baseFiles(),
           log.startsEmpty(),
           log.retention().beganAt(),
+          log.retention().fetchedUpTo(),
           step.fork(),
           shorter,
           now,

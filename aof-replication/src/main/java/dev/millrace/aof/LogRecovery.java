@@ -216,7 +216,7 @@ final class LogRecovery {
     Recovery recovery =
         new Recovery(null, List.of(open.info(0)), 0, 0, history, true, false, 0, false, report);
     return new RecoveredLog(
-        manifest, true, List.of(open), List.of(), true, 0, new CRC32C(), recovery, late);
+        manifest, true, List.of(open), List.of(), true, 0, 0, new CRC32C(), recovery, late);
   }
 
   private static @Nullable BaseName baseOf(LogFiles files, @Nullable Manifest listed) {
@@ -507,6 +507,7 @@ final class LogRecovery {
         bases,
         base == null || state.beganEmpty(),
         state.beganAt(segments.getFirst().start()),
+        state.restartedAt(),
         openCrc,
         recovery,
         late);

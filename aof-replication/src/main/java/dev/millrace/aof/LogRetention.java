@@ -63,7 +63,7 @@ public final class LogRetention {
 
   /** The size of {@code aof-retention-size auto}, whether or not that is in force. */
   public long autoBytes() {
-    return Retention.autoSize(bases.all());
+    return Retention.autoSize(bases.all(), log.options());
   }
 
   /**
@@ -91,6 +91,10 @@ public final class LogRetention {
    */
   public long beganAt() {
     return bases.beganAt();
+  }
+
+  long fetchedUpTo() {
+    return bases.fetchedUpTo();
   }
 
   /** The retention limit that caused the last segment deletion; initially the size limit. */
@@ -129,6 +133,16 @@ public final class LogRetention {
   /** Replaces the list of replica offsets. Segments that those replicas need are kept. */
   public void claim(List<Claim> claims) {
     segments.claim(claims);
+  }
+
+  /**
+   * Sets the lowest offset of an absent replica that can still resume, with or without a {@link
+   * Claim}. Fetched segments are kept for it: see {@link Retention#isWithinPeakSize}.
+   *
+   * @param offset {@link Long#MAX_VALUE} if there is none
+   */
+  public void absentFrom(long offset) {
+    segments.absentFrom(offset);
   }
 
   /** The reservations that keep base snapshots on disk while replicas receive them. */

@@ -186,6 +186,7 @@ final class LogRollback {
       List<Base> bases,
       boolean beganEmpty,
       long beganAt,
+      long fetchedUpTo,
       DivergencePoint fork,
       ReplicationHistory history,
       long now,
@@ -222,7 +223,16 @@ final class LogRollback {
             false,
             List.of());
     return new RecoveredLog(
-        manifest, true, kept, left, beganEmpty, beganAt, new CRC32C(), recovery, new LateSteps());
+        manifest,
+        true,
+        kept,
+        left,
+        beganEmpty,
+        beganAt,
+        fetchedUpTo,
+        new CRC32C(),
+        recovery,
+        new LateSteps());
   }
 
   /**

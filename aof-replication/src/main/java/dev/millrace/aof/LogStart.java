@@ -105,6 +105,7 @@ final class LogStart {
             List.of(),
             false,
             offset,
+            0,
             new CRC32C(),
             recovery,
             new LateSteps());
@@ -160,6 +161,7 @@ final class LogStart {
         List.of(file),
         false,
         base.offset(),
+        0,
         new CRC32C(),
         recovery,
         new LateSteps());

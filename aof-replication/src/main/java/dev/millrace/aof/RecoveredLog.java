@@ -14,6 +14,7 @@ import java.util.zip.CRC32C;
  * @param late the disk operations that were deferred because the disk was full
  * @param beganEmpty whether the dataset is known to have been empty at offset 0
  * @param beganAt the offset at which the AOF was created
+ * @param fetchedUpTo the offset before which it has only fetched segments
  */
 record RecoveredLog(
     Manifest manifest,
@@ -22,6 +23,7 @@ record RecoveredLog(
     List<Base> bases,
     boolean beganEmpty,
     long beganAt,
+    long fetchedUpTo,
     CRC32C openCrc,
     Recovery recovery,
     LateSteps late) {}

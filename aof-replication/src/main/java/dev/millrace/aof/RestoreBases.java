@@ -42,7 +42,7 @@ final class RestoreBases {
         Math.min(
             options.isRetentionAuto() ? Double.MAX_VALUE : (double) options.retentionBytes(),
             options.retentionMillis() / 1000.0 * bytesPerSecond);
-    return Math.min(Retention.autoSize(bases), (long) (explicitBytes / COUNT_MAX));
+    return Math.min(Retention.autoSize(bases, options), (long) (explicitBytes / COUNT_MAX));
   }
 
   /**
@@ -66,10 +66,10 @@ final class RestoreBases {
         || !(startsEmpty || bases.getLast().offset() == first)) {
       return false;
     }
-    long size = Retention.autoSize(bases);
+    long size = Retention.autoSize(bases, options);
     long count = Math.clamp(size / AUTO_SIZE_DIVISOR / Math.max(1, next.bytes()), 2, COUNT_MAX);
     return Retention.storedBytes(segments, next.offset(), written) < size - size / count
-        && Retention.storedBytes(segments, first, written) <= 2 * size;
+        && Retention.isWithinPeakSize(segments, bases, written, options);
   }
 
   /**

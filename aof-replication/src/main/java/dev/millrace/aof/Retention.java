@@ -17,7 +17,6 @@ final class Retention {
   // missed more than that, a full sync is cheaper than a partial resync. The limit is at least 1
   // GB, so that it covers a burst of writes even if the dataset is small.
   private static final int AUTO_BASES = 2;
-  private static final long AUTO_BYTES_MIN = 1L << 30;
 
   // The retention limits of an in-memory AOF. They are just enough for a replica that falls behind
   // briefly.
@@ -84,7 +83,7 @@ final class Retention {
 
   /** The retention size in bytes: configured, or derived from the size of the newest base. */
   static long sizeLimit(List<BaseInfo> bases, LogOptions options) {
-    return options.isRetentionAuto() ? autoSize(bases) : options.retentionBytes();
+    return options.isRetentionAuto() ? autoSize(bases, options) : options.retentionBytes();
   }
 
   /** The part of the retention size that is left once the newest base is the previous one. */
@@ -93,8 +92,19 @@ final class Retention {
     return Math.max(0, sizeLimit(bases, options) - (countsBase ? newestBytes(bases) : 0));
   }
 
-  static long autoSize(List<BaseInfo> bases) {
-    return Math.max(AUTO_BYTES_MIN, AUTO_BASES * newestBytes(bases));
+  static long autoSize(List<BaseInfo> bases, LogOptions options) {
+    return Math.max(options.environment().autoRetentionBytesMin(), AUTO_BASES * newestBytes(bases));
+  }
+
+  /**
+   * Whether the segments are within what the automatic size allows after a write peak. A server
+   * keeps so much for an old base ({@link RestoreBases#needsOldest}), and so serves absent replicas
+   * with it. One that has fetched the segments lacks that base, and keeps them for those replicas.
+   */
+  static boolean isWithinPeakSize(
+      Segment[] segments, List<BaseInfo> bases, long written, LogOptions options) {
+    return options.isRetentionAuto()
+        && storedBytes(segments, segments[0].start(), written) <= 2 * autoSize(bases, options);
   }
 
   /**

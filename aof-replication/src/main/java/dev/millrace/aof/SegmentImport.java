@@ -77,25 +77,27 @@ public final class SegmentImport implements AutoCloseable {
     if (log.held().start() > end()) {
       return RetentionLimit.BAD_SEGMENT;
     }
+    if (spareBytes() < 2 * offer.storedBytes()) {
+      return RetentionLimit.VOLUME;
+    }
+    long freeBytes = store.usableBytes() - offer.storedBytes();
     return segments.limitAgainst(
-        segmentOf(offer, 0),
-        log.writtenOffset(),
-        log.options(),
-        spareBytes() - offer.storedBytes());
+        segmentOf(offer, 0), log.writtenOffset(), log.options(), freeBytes);
   }
 
-  /** The free space, less that of the next base, which would make retention delete the segment. */
+  /** The free space, less that of the next base, for which a fetch must always leave room. */
   private long spareBytes() throws IOException {
     long baseBytes = log.bases().stream().limit(1).mapToLong(BaseInfo::bytes).sum();
     return store.usableBytes() - Math.max(baseBytes, log.drafts().reservedBytes());
   }
 
   /**
-   * Receives a segment, and adds it to the AOF. After a failure, the AOF is as it was.
+   * Receives a segment. After a failure, the AOF is as it was.
    *
    * @param crc32c the checksum of the plain bytes
+   * @return the step that adds it to the AOF
    */
-  public void add(SegmentOffer offer, int crc32c, Source source) throws IOException {
+  public DiskStep receive(SegmentOffer offer, int crc32c, Source source) throws IOException {
     Check.that(log.isRecoverable() && !log.bases().isEmpty(), "only a base makes history optional");
     Segment segment = segmentOf(offer, crc32c);
     runLocked(
@@ -105,7 +107,7 @@ public final class SegmentImport implements AutoCloseable {
           store.create(TEMPORARY).close();
         });
     try (SegmentFile file = store.open(TEMPORARY)) {
-      receive(offer, source, file);
+      write(offer, source, file);
       // The disk writes meanwhile.
       verify(offer, crc32c);
       file.sync();
@@ -119,9 +121,11 @@ public final class SegmentImport implements AutoCloseable {
                         offer.start(), offer.end(), segment.sealedMillis(), crc32c)));
     // Recovery deletes a compressed segment whose checksum is not in the ledger.
     log.ledger().syncUnlessDiskFull();
-    // Retention may have yet to delete an earlier file of the same name.
-    log.afterDeletions(() -> runLocked(offer, () -> install(segment)));
-    store.syncDirectory();
+    return () -> {
+      // Retention may have yet to delete an earlier file of the same name.
+      log.afterDeletions(() -> runLocked(offer, () -> install(segment)));
+      store.syncDirectory();
+    };
   }
 
   private Segment segmentOf(SegmentOffer offer, int crc32c) {
@@ -134,7 +138,7 @@ public final class SegmentImport implements AutoCloseable {
     return offer.isCompressed() ? plain.compressed(offer.storedBytes()) : plain;
   }
 
-  private void receive(SegmentOffer offer, Source source, SegmentFile file) throws IOException {
+  private void write(SegmentOffer offer, Source source, SegmentFile file) throws IOException {
     for (long at = 0; at < offer.storedBytes(); ) {
       ByteBuffer bytes = source.next(offer.storedBytes() - at);
       long next = at + bytes.remaining();

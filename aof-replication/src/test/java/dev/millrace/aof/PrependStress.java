@@ -59,6 +59,7 @@ public class PrependStress {
             List.of(),
             false,
             END,
+            0,
             new CRC32C(),
             recovery,
             new LateSteps());

@@ -70,16 +70,18 @@ class SegmentImportTest {
       do {
         read = export.verifyStep();
       } while (read > 0);
-      target.add(
-          export.offer(),
-          export.crc32c() + checksumError,
-          bytesMax -> {
-            SegmentPiece rest = Check.present(export.rest(), "more bytes");
-            ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(bytesMax, 1000));
-            assertThat(rest.file().readFully(bytes, rest.filePosition())).isTrue();
-            export.advance(bytes.position());
-            return bytes.flip();
-          });
+      target
+          .receive(
+              export.offer(),
+              export.crc32c() + checksumError,
+              bytesMax -> {
+                SegmentPiece rest = Check.present(export.rest(), "more bytes");
+                ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(bytesMax, 1000));
+                assertThat(rest.file().readFully(bytes, rest.filePosition())).isTrue();
+                export.advance(bytes.position());
+                return bytes.flip();
+              })
+          .run();
     }
   }
 
@@ -224,6 +226,23 @@ class SegmentImportTest {
       store.setCapacity(store.used() + 2 * offer.storedBytes());
       assertThat(target.refusal(offer)).isEqualTo(RetentionLimit.VOLUME);
     }
+  }
+
+  @Test
+  void aSegmentShouldBeFetchedIfAMasterWithTheSameFreeSpaceWouldKeepIt() throws IOException {
+    BaseDraft draft = log.drafts().newRestartBase(stream.end());
+    draft.write(ByteBuffer.wrap(new byte[2 * SEGMENT_BYTES]));
+    log.restart(draft, master.log.history());
+    store.setCapacity(store.used() + 2 * stream.end() + 100);
+    try (SegmentImport target = newImport()) {
+      while (target.end() > 0) {
+        assertThat(target.refusal(nextOffer())).isNull();
+        fetchOne(target, 0);
+      }
+    }
+    log.retire();
+
+    assertThat(log.held().start()).isZero();
   }
 
   @Test

@@ -71,6 +71,7 @@ class SegmentIndexTest {
             List.of(),
             false,
             FIRST,
+            0,
             new CRC32C(),
             log.recovery(),
             new LateSteps()));

@@ -72,6 +72,11 @@ public interface Environment {
   /** As {@link Runtime#availableProcessors}. */
   int cores();
 
+  /** The least that {@code aof-retention-size auto} keeps. A simulation cannot write so much. */
+  default long autoRetentionBytesMin() {
+    return 1L << 30;
+  }
+
   /** Whether each thread is a kernel thread, to which futexes, affinity and priority apply. */
   boolean hasKernelThreads();
 

@@ -13,8 +13,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Redis remembers one previous ID. This class remembers more, so that a replica can still
  * partially resync after several master restarts.
  *
+ * <p>Some IDs have no bytes in this stream, such as that of a start without a write. Such an ID is
+ * kept only behind the ID that has written up to its offset, so that {@link #writerAt} gives the
+ * same answer on every server.
+ *
  * @param id the current ID
- * @param earlier the earlier IDs, immediate predecessor first; at most {@value #EARLIER_MAX}
+ * @param earlier the earlier IDs, newest first; at most {@value #EARLIER_MAX}
  * @param idIsOwn whether this server generated {@code id} rather than receiving it from a master
  */
 public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolean idIsOwn) {
@@ -79,6 +83,20 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
     return known == null ? -1 : known.validUpTo();
   }
 
+  /** The replication ID under which the byte at this offset was written. */
+  public ReplicationId writerAt(long offset) {
+    ReplicationId writer = id;
+    long end = Long.MAX_VALUE;
+    for (int i = 0; i < earlier.size(); i++) {
+      Earlier each = earlier.get(i);
+      if (offset < each.validUpTo() && each.validUpTo() < end) {
+        writer = each.id();
+        end = each.validUpTo();
+      }
+    }
+    return writer;
+  }
+
   private static @Nullable Earlier find(List<Earlier> in, ReplicationId wanted) {
     for (Earlier each : in) {
       if (each.id().equals(wanted)) {
@@ -122,22 +140,35 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
     return idIsOwn && earlier.isEmpty() && end == 0;
   }
 
-  /** Switches to the master's replication ID at {@code offset}. */
-  public ReplicationHistory adopt(ReplicationId mastersId, long offset) {
-    return mastersId.equals(id)
-        ? this
-        : new ReplicationHistory(mastersId, earlierAfterSwitch(offset, mastersId), false);
-  }
-
   /**
    * Switches to the master's ID at {@code offset} and merges in the master's earlier IDs. This
    * server then recognizes every replication ID that the master recognizes in a PSYNC.
+   *
+   * @param masters may lack any earlier ID
    */
   public ReplicationHistory adopt(ReplicationHistory masters, long offset) {
+    return merge(masters, offset, masters.validUpTo(writerAt(offset - 1)) > offset);
+  }
+
+  /** As {@link #adopt}, for a master that has reported its earlier IDs. */
+  public ReplicationHistory adoptReported(ReplicationHistory masters, long offset) {
+    return merge(
+        masters, offset, masters.earlier.stream().noneMatch(each -> each.validUpTo() == offset));
+  }
+
+  /**
+   * Merges two histories.
+   *
+   * @param writerContinues whether one ID has written on both sides of the offset. An ID that ends
+   *     there, as after a crash of this replica, would then pass for the writer of all before it
+   */
+  private ReplicationHistory merge(
+      ReplicationHistory masters, long offset, boolean writerContinues) {
     List<Earlier> all = new ArrayList<>(masters.earlier());
     for (Earlier each :
         masters.id().equals(id) ? earlier : earlierAfterSwitch(offset, masters.id())) {
-      if (find(masters.earlier(), each.id()) == null) {
+      if (find(masters.earlier(), each.id()) == null
+          && !(writerContinues && each.validUpTo() == offset)) {
         all.add(each);
       }
     }
@@ -154,14 +185,7 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
    * Those IDs are now valid only up to the divergence point.
    */
   public ReplicationHistory rolledBackTo(DivergencePoint fork) {
-    if (!fork.id().equals(id)) {
-      return adopt(fork.id(), fork.offset());
-    }
-    List<Earlier> shorter =
-        earlier.stream()
-            .map(each -> new Earlier(each.id(), Math.min(each.validUpTo(), fork.offset())))
-            .toList();
-    return new ReplicationHistory(id, shorter, false);
+    return new ReplicationHistory(fork.id(), earlierAfterSwitch(fork.offset(), fork.id()), false);
   }
 
   /**
@@ -170,16 +194,15 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
    */
   private List<Earlier> earlierAfterSwitch(long offset, ReplicationId next) {
     List<Earlier> all = new ArrayList<>(earlier.size() + 1);
+    all.add(new Earlier(id, offset));
     for (Earlier each : earlier) {
-      if (!each.id().equals(next)) {
-        all.add(new Earlier(each.id(), Math.min(each.validUpTo(), offset)));
-      }
+      all.add(new Earlier(each.id(), Math.min(each.validUpTo(), offset)));
     }
     // The list must start with the ID of the most recent writes, because this server may send that
-    // ID in a PSYNC. So the outgoing ID normally goes first. But if this server generated it and
-    // wrote nothing under it, it goes second.
-    int index = isIdUnused(offset) ? Math.min(1, all.size()) : 0;
-    all.add(index, new Earlier(id, offset));
+    // ID in a PSYNC.
+    ReplicationId writer = writerAt(offset - 1);
+    all.sort(Comparator.comparing(each -> !each.id().equals(writer)));
+    all.removeIf(each -> each.id().equals(next));
     return shortened(all);
   }
 
@@ -214,5 +237,13 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
 
   private boolean isIdUnused(long end) {
     return idIsOwn && !earlier.isEmpty() && end <= earlier.getFirst().validUpTo();
+  }
+
+  /**
+   * The history that a replica expects to continue. After a crash it has an ID of its own until its
+   * link is up, although its master's stream has not ended there.
+   */
+  public ReplicationHistory resumed(long end) {
+    return isIdUnused(end) ? adopt(ofMaster(psyncId(end)), end) : this;
   }
 }

@@ -105,7 +105,7 @@ class DivergencePointTest {
         history = new ReplicationHistory(masterHistory.id(), masterHistory.earlier(), false);
         return;
       }
-      history = history.rolledBackTo(fork).adopt(master.history, fork.offset());
+      history = history.rolledBackTo(fork).adoptReported(master.history, fork.offset());
       int from = (int) fork.offset();
       int to = (int) Math.min(master.end(), fork.offset() + bytes);
       keep(to);
@@ -144,7 +144,7 @@ class DivergencePointTest {
       for (int i = 0; i < 5; i++) {
         nodes.add(new Node(ReplicationId.random(random)));
       }
-      long written = 0;
+      List<ReplicationId> writers = new ArrayList<>();
       for (int step = 0; step < steps; step++) {
         Node node = nodes.get(random.nextInt(nodes.size()));
         Node other = nodes.get(random.nextInt(nodes.size()));
@@ -158,7 +158,8 @@ class DivergencePointTest {
           case 1, 2 -> {
             if (node.history.idIsOwn()) {
               for (int i = random.nextInt(5); i >= 0; i--) {
-                node.write(written++);
+                node.write(writers.size());
+                writers.add(node.history.id());
               }
             }
           }
@@ -167,6 +168,11 @@ class DivergencePointTest {
               node.follow(other, random.nextInt(8));
             }
           }
+        }
+        for (int at = 0; at < node.end() && steps < ReplicationHistory.EARLIER_MAX; at++) {
+          assertThat(node.history.writerAt(at))
+              .as("the writer of byte %d, seed %d", at, seed)
+              .isEqualTo(writers.get((int) node.stream[at]));
         }
         for (Node each : nodes) {
           check(node, each, steps < ReplicationHistory.EARLIER_MAX, seed);

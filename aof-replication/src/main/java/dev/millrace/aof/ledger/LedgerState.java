@@ -130,6 +130,11 @@ public final class LedgerState {
     return beganEmpty;
   }
 
+  /** The offset at which a full sync or a new dataset has last replaced the AOF, or -1. */
+  public long restartedAt() {
+    return restartedAt;
+  }
+
   /**
    * The offset at which the AOF was created. A restored directory has no record of that, and began
    * at its first segment unless retention has deleted one.

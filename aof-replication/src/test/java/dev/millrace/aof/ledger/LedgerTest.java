@@ -46,7 +46,10 @@ class LedgerTest {
         case 1 -> records.add(new LedgerRecord.BaseAdopted(segment, i, i, random.nextInt()));
         case 2 -> {
           ReplicationId id = ReplicationId.random(random);
-          history = random.nextBoolean() ? history.fork(id, offset) : history.adopt(id, offset);
+          history =
+              random.nextBoolean()
+                  ? history.fork(id, offset)
+                  : history.adopt(ReplicationHistory.ofMaster(id), offset);
           records.add(new LedgerRecord.HistoryChanged(offset, i, history));
         }
         case 3 -> {

@@ -235,7 +235,7 @@ public final class BranchTimes {
       requireKnown(millis, before, next);
       return before.offset() == next.offset()
               || next.millis() - before.millis() > TimeSpan.GAP_MILLIS_MAX
-          ? new TimeMark(before.offset(), millis, before.origin())
+          ? new TimeMark(before.offset(), millis, originOfPause(before, next))
           : before;
     }
     if (before == null) {
@@ -264,6 +264,11 @@ public final class BranchTimes {
               + (isNewest ? "; without --to, `restore` takes the end" : ""));
     }
     return before;
+  }
+
+  /** A pause that ends in a time of receipt may have been one of the link, not of the writes. */
+  private static TimeMark.Origin originOfPause(TimeMark before, TimeMark next) {
+    return next.origin() == TimeMark.Origin.RECEIPT ? next.origin() : before.origin();
   }
 
   /**

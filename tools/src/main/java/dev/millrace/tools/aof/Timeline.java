@@ -120,7 +120,11 @@ public record Timeline(String name, List<Branch> branches) {
       throw chosen.tooEarly(Moment.of(millis));
     }
     TimeMark mark = chosen.times().at(millis, crossing, chosen.equals(newest()));
-    return RestorePoint.verified(chosen, mark.offset(), mark);
+    RestorePoint point = RestorePoint.verified(chosen, mark.offset(), mark);
+    // Release 0.8.0 stored the time of a fetched segment's last command one byte before its end.
+    return point.offset() < mark.offset() && mark.offset() < chosen.end()
+        ? RestorePoint.verified(chosen, mark.offset() + 1, mark)
+        : point;
   }
 
   /** The index of the newest branch that had begun at a time, or 0. */

@@ -1,6 +1,7 @@
 package dev.millrace.tools.resp;
 
 import dev.millrace.engine.client.Reply;
+import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.tls.ClientTls;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -59,6 +60,17 @@ public final class Login {
 
   /** The servers that refused the login and needed none. Another AUTH would count as an error. */
   private final Set<Address> withoutLogin = ConcurrentHashMap.newKeySet();
+
+  private final Machine machine;
+
+  public Login() {
+    this(Machine.SYSTEM);
+  }
+
+  /** Creates a login whose connections are those of another machine, such as a simulated one. */
+  public Login(Machine machine) {
+    this.machine = machine;
+  }
 
   /** Like {@link #connect(Address, int)}, with an unparsed address. */
   public RespConnection connect(String address, int replySecondsMax) throws IOException {
@@ -190,7 +202,8 @@ public final class Login {
       return new RespConnection(
           resolved,
           Math.toIntExact(TimeUnit.SECONDS.toMillis(replySecondsMax)),
-          socket -> secure == null ? socket : secure.wrap(socket, address.host()));
+          socket -> secure == null ? socket : secure.wrap(socket, address.host()),
+          machine);
     } catch (IOException e) {
       throw new IOException("cannot connect to " + address + ": " + e.getMessage(), e);
     }

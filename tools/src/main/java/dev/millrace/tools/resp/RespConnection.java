@@ -6,6 +6,7 @@ import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.client.ReplyLimits;
 import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.client.Transport;
+import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.net.SocketLayer;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -48,10 +49,10 @@ public final class RespConnection implements AutoCloseable {
    * @param replyMillisMax how long to wait for a reply before giving up
    */
   public RespConnection(InetSocketAddress address, int replyMillisMax) throws IOException {
-    this(address, replyMillisMax, connected -> connected);
+    this(address, replyMillisMax, connected -> connected, Machine.SYSTEM);
   }
 
-  RespConnection(InetSocketAddress address, int replyMillisMax, SocketLayer layer)
+  RespConnection(InetSocketAddress address, int replyMillisMax, SocketLayer layer, Machine machine)
       throws IOException {
     SocketLayer remembering =
         connected -> {
@@ -61,7 +62,7 @@ public final class RespConnection implements AutoCloseable {
     client =
         BlockingClient.connect(
             new Endpoint(address, CONNECT_MILLIS_MAX),
-            Transport.over(remembering, BUFFER_BYTES).withReadTimeout(replyMillisMax),
+            Transport.over(remembering, BUFFER_BYTES).on(machine).withReadTimeout(replyMillisMax),
             "the server",
             ReplyLimits.LARGE);
   }

@@ -6,7 +6,6 @@ import dev.millrace.engine.changes.Snapshots.NotReadyException;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
-import dev.millrace.engine.persistence.ArrivalTimes;
 import dev.millrace.engine.plugin.OwnDataset;
 import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.protocol.ReplyBuffer;
@@ -41,7 +40,7 @@ final class ChangeStream implements AutoCloseable {
   private final SegmentedLog log;
   private final HistoryTags tags;
   private final OwnDataset dataset;
-  private final ArrivalTimes times;
+  private final ChangeTimes times;
   private final Region key;
   private final byte[] name;
   private final long hash;
@@ -56,9 +55,7 @@ final class ChangeStream implements AutoCloseable {
     this.log = log;
     this.name = name;
     tags = new HistoryTags(log.history());
-    times =
-        ArrivalTimes.of(
-            log.ledgerEvents().times(), log.writtenOffset(), System.currentTimeMillis());
+    times = new ChangeTimes(log, server.machine().environment());
     dataset = server.datasets().get();
     key = new Region(name.length);
     Memory.put(key.address(), name, 0, name.length);
@@ -115,13 +112,9 @@ final class ChangeStream implements AutoCloseable {
     return layout.readTo();
   }
 
-  /**
-   * Records that the AOF has reached its current offset by now. The {@code time} field of a change
-   * stream entry comes from these samples. That time can thus be later than the actual write, but
-   * never earlier.
-   */
+  /** See {@link ChangeTimes#record}. */
   void recordTime() {
-    times.add(log.writtenOffset(), System.currentTimeMillis());
+    times.record();
   }
 
   StreamState state() {

@@ -29,16 +29,20 @@ final class GroupReplication {
   private static final long REPEAT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   private final PluginContext server;
+  private final Environment environment;
   private volatile boolean due;
   private volatile boolean hasReplicas = true;
-  private long allowedNanos = System.nanoTime() - BURST_NANOS;
-  private long sentNanos = System.nanoTime();
+  private long allowedNanos;
+  private long sentNanos;
 
   /** A fingerprint that changes whenever a replica attaches or comes online. Executor thread. */
   private long attachments;
 
   GroupReplication(PluginContext server) {
     this.server = server;
+    environment = server.machine().environment();
+    sentNanos = environment.nanoTime();
+    allowedNanos = sentNanos - BURST_NANOS;
   }
 
   /** Notes that the groups have changed. */
@@ -48,7 +52,7 @@ final class GroupReplication {
 
   /** Sends the consumer group state now, ignoring the rate limit. */
   void send(StreamState state) {
-    long now = System.nanoTime();
+    long now = environment.nanoTime();
     byte[] payload = state.encode();
     long cost = TimeUnit.SECONDS.toNanos(1) / BYTES_PER_SECOND * payload.length;
     allowedNanos =
@@ -60,7 +64,7 @@ final class GroupReplication {
 
   /** Sends the consumer group state if replicas may lack it and the rate limit allows. */
   void sendIfDue(Supplier<StreamState> state) {
-    if (due && hasReplicas && System.nanoTime() - allowedNanos >= 0) {
+    if (due && hasReplicas && environment.nanoTime() - allowedNanos >= 0) {
       send(state.get());
     }
   }
@@ -70,7 +74,7 @@ final class GroupReplication {
    * exists.
    */
   void checkReplicas() {
-    if (System.nanoTime() - sentNanos >= REPEAT_NANOS) {
+    if (environment.nanoTime() - sentNanos >= REPEAT_NANOS) {
       due = true;
     }
     server.executor().execute(this::countReplicas);
@@ -109,7 +113,7 @@ final class GroupReplication {
     hasReplicas = isReplicating();
     // Do not append during a pause, because a failover waits for the offset to stop advancing.
     if (!hasReplicas
-        || server.clients().pauses().isPaused(Environment.SYSTEM.monotonicMillis())
+        || server.clients().pauses().isPaused(environment.monotonicMillis())
         || !server.replication().ping(payload)) {
       due = true;
     }

@@ -34,15 +34,18 @@ final class HistoryTags {
    */
   private final List<Epoch> epochs;
 
-  private record Epoch(long tag, long validUpTo) {}
+  private record Epoch(ReplicationId id, long tag, long validUpTo) {
+    Epoch(ReplicationId id, long validUpTo) {
+      this(id, tagOf(id), validUpTo);
+    }
+  }
 
   HistoryTags(ReplicationHistory history) {
     this.history = history;
     epochs =
         Stream.concat(
-                Stream.of(new Epoch(tagOf(history.id()), Long.MAX_VALUE)),
-                history.earlier().stream()
-                    .map(each -> new Epoch(tagOf(each.id()), each.validUpTo())))
+                Stream.of(new Epoch(history.id(), Long.MAX_VALUE)),
+                history.earlier().stream().map(each -> new Epoch(each.id(), each.validUpTo())))
             .toList();
   }
 
@@ -75,14 +78,12 @@ final class HistoryTags {
    * tag comes from the replication ID under which that offset was written.
    */
   long tagAt(long offset) {
-    Epoch writer = epochs.getFirst();
-    for (int i = 1; i < epochs.size(); i++) {
-      Epoch each = epochs.get(i);
-      if (offset < each.validUpTo() && each.validUpTo() < writer.validUpTo()) {
-        writer = each;
-      }
+    ReplicationId writer = history.writerAt(offset);
+    int at = 0;
+    while (!epochs.get(at).id().equals(writer)) {
+      at++;
     }
-    return writer.tag();
+    return epochs.get(at).tag();
   }
 
   /**

@@ -263,7 +263,12 @@ final class Interceptor {
             () -> new HistoryTags(replication.history()).before(replication.offset()), arguments);
     PendingRequest pending =
         new PendingRequest(
-            context.clients(), client, resolved, call.command().isWrite(), replication);
+            context.clients(),
+            client,
+            resolved,
+            call.command().isWrite(),
+            replication,
+            context.role().isReplica());
     pending.begin();
     Objects.requireNonNull(reader).submit(pending);
     return pending;

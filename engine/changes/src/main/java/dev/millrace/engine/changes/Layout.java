@@ -4,7 +4,6 @@ import dev.millrace.aof.FsyncPolicy;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.command.MigrationLabel;
-import dev.millrace.engine.persistence.ArrivalTimes;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.value.stream.StreamHead;
 import dev.millrace.engine.value.stream.StreamType;
@@ -47,7 +46,7 @@ final class Layout implements AutoCloseable {
   private final LongUnaryOperator committed;
   private final ChangeLog changes;
   private final ChangeFields fields = new ChangeFields();
-  private final ArrivalTimes times;
+  private final ChangeTimes times;
   private final StreamType type;
   private final LongSupplier stream;
 
@@ -72,7 +71,7 @@ final class Layout implements AutoCloseable {
       boolean inCluster,
       LongUnaryOperator committed,
       ChangeLog changes,
-      ArrivalTimes times,
+      ChangeTimes times,
       StreamType type,
       LongSupplier stream) {
     this.log = log;

@@ -26,6 +26,7 @@ final class PendingRequest implements Blocker {
   private final int protocol;
   private final ReplicationHistory history;
   private final long offset;
+  private final boolean isOnReplica;
   private Supplier<@Nullable String> denial = () -> null;
   private volatile boolean done;
 
@@ -42,7 +43,9 @@ final class PendingRequest implements Blocker {
       Client client,
       List<byte[]> arguments,
       boolean changesGroups,
-      Replication replication) {
+      Replication replication,
+      boolean isOnReplica) {
+    this.isOnReplica = isOnReplica;
     history = replication.history();
     offset = replication.offset();
     this.clients = clients;
@@ -50,6 +53,10 @@ final class PendingRequest implements Blocker {
     this.arguments = arguments;
     this.changesGroups = changesGroups;
     this.protocol = client.reply().protocol();
+  }
+
+  boolean isOnReplica() {
+    return isOnReplica;
   }
 
   /** Blocks the client. */

@@ -65,6 +65,7 @@ final class Reader implements AutoCloseable {
   }
 
   private final PluginContext server;
+  private final Environment environment;
   private final GroupReplication replication;
   private final AtomicReference<byte @Nullable []> received = new AtomicReference<>();
   private final byte[] name;
@@ -73,7 +74,7 @@ final class Reader implements AutoCloseable {
   private final GroupStatistics groupStats;
   private final Queue<PendingRequest> requests = new ConcurrentLinkedQueue<>();
   private final List<Waiting> waiting = new ArrayList<>();
-  private final Thread thread = Thread.ofPlatform().daemon().name("changes").unstarted(this::run);
+  private final Thread thread;
   private volatile boolean closed;
 
   private @Nullable ChangeStream session;
@@ -86,7 +87,7 @@ final class Reader implements AutoCloseable {
   private @Nullable StreamState fromMaster;
 
   private int savedPositions;
-  private long refreshDueNanos = System.nanoTime();
+  private long refreshDueNanos;
   private long seenEnd;
   private long fsyncRequestedTo;
   private boolean unsaved;
@@ -99,9 +100,8 @@ final class Reader implements AutoCloseable {
   private long readNanos;
 
   private long retainedBytes;
-  private final WritersFirst writersFirst =
-      new WritersFirst(Reader::load, Runtime.getRuntime().availableProcessors(), System.nanoTime());
-  private long saveDueNanos = System.nanoTime();
+  private final WritersFirst writersFirst;
+  private long saveDueNanos;
 
   /** A blocked request; {@code untilNanos} is 0 for no timeout. */
   private record Waiting(PendingRequest request, long untilNanos, Outcome awaited) {}
@@ -114,6 +114,11 @@ final class Reader implements AutoCloseable {
    */
   Reader(PluginContext server, byte[] name, LongSupplier retentionBytes) {
     this.server = server;
+    environment = server.machine().environment();
+    thread = environment.newThread("changes", this::run);
+    refreshDueNanos = environment.nanoTime();
+    saveDueNanos = refreshDueNanos;
+    writersFirst = new WritersFirst(Reader::load, environment.cores(), refreshDueNanos);
     this.name = name;
     this.retentionBytes = retentionBytes;
     file = new GroupsFile(server.config().persistence.directory());
@@ -165,7 +170,7 @@ final class Reader implements AutoCloseable {
         for (PendingRequest next = requests.poll(); next != null; next = requests.poll()) {
           refuse(next, "ERR cannot serve the change stream: " + FileErrors.of(e));
         }
-        LockSupport.parkNanos(IDLE_NANOS);
+        environment.parkNanos(IDLE_NANOS);
       }
       pause();
     }
@@ -177,12 +182,12 @@ final class Reader implements AutoCloseable {
   }
 
   private void pause() {
-    long now = System.nanoTime();
+    long now = environment.nanoTime();
     if (readNanos > 0 && session != null) {
       long written = session.log().writtenOffset();
       long behind = written - session.readTo();
       RateLimit.sleep(
-          Environment.SYSTEM,
+          environment,
           writersFirst.pauseNanos(readNanos, now, written, behind, retainedBytes),
           () -> closed);
       readNanos = 0;
@@ -191,7 +196,7 @@ final class Reader implements AutoCloseable {
     // submit() or close().
     if (requests.isEmpty() && !closed) {
       long idle = session != null && session.hasGroups() ? REFRESH_NANOS : IDLE_NANOS;
-      LockSupport.parkNanos(this, waiting.isEmpty() ? idle : POLL_NANOS);
+      environment.parkNanos(waiting.isEmpty() ? idle : POLL_NANOS);
     }
   }
 
@@ -208,7 +213,7 @@ final class Reader implements AutoCloseable {
       followMaster(now);
       requests.remove();
       long block = StreamArguments.of(next.arguments()).blockMillis();
-      long until = block == 0 ? 0 : System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(block);
+      long until = block == 0 ? 0 : environment.nanoTime() + TimeUnit.MILLISECONDS.toNanos(block);
       Outcome outcome = answer(now, next, block >= 0);
       if (outcome != Outcome.ANSWERED) {
         waiting.add(new Waiting(next, until, outcome));
@@ -220,10 +225,10 @@ final class Reader implements AutoCloseable {
     }
     serveWaiting(now);
     updateRetention(now);
-    if (System.nanoTime() - refreshDueNanos >= 0) {
+    if (environment.nanoTime() - refreshDueNanos >= 0) {
       refresh(now);
     }
-    if (unsaved && System.nanoTime() - saveDueNanos >= 0) {
+    if (unsaved && environment.nanoTime() - saveDueNanos >= 0) {
       save(now);
     }
   }
@@ -309,7 +314,11 @@ final class Reader implements AutoCloseable {
     boolean aofHasSeenIt =
         now.tags().history().validUpTo(id) >= 0
             || (formerHistory != null && formerHistory.validUpTo(id) >= 0);
-    return aofHasSeenIt ? now.tags() : new HistoryTags(request.history());
+    ReplicationHistory history = aofHasSeenIt ? now.tags().history() : request.history();
+    if (request.isOnReplica()) {
+      history = history.resumed(request.offset());
+    }
+    return history.equals(now.tags().history()) ? now.tags() : new HistoryTags(history);
   }
 
   /**
@@ -323,7 +332,7 @@ final class Reader implements AutoCloseable {
       return Outcome.ANSWERED;
     }
     ReplyBuffer reply;
-    long begin = System.nanoTime();
+    long begin = environment.nanoTime();
     try {
       reply =
           now.execute(
@@ -345,7 +354,7 @@ final class Reader implements AutoCloseable {
       reply.discardChain();
       return Outcome.AWAITS_CHANGES;
     }
-    readNanos += System.nanoTime() - begin;
+    readNanos += environment.nanoTime() - begin;
     retainedBytes =
         request.changesGroups()
             ? retentionBytes.getAsLong()
@@ -412,7 +421,7 @@ final class Reader implements AutoCloseable {
     ListIterator<Waiting> each = waiting.listIterator();
     while (each.hasNext()) {
       Waiting one = each.next();
-      boolean late = one.untilNanos() != 0 && System.nanoTime() - one.untilNanos() >= 0;
+      boolean late = one.untilNanos() != 0 && environment.nanoTime() - one.untilNanos() >= 0;
       if (more || late || one.awaited() == Outcome.AWAITS_SNAPSHOT || one.request().isDone()) {
         Outcome outcome = answer(now, one.request(), !late);
         if (outcome == Outcome.ANSWERED) {
@@ -452,7 +461,7 @@ final class Reader implements AutoCloseable {
   }
 
   private void refresh(ChangeStream now) throws IOException {
-    long begin = System.nanoTime();
+    long begin = environment.nanoTime();
     groupStats.set(now.refresh(), now::end);
     updateRetention(now);
     unsaved |= now.positionsHash() != savedPositions;
@@ -460,16 +469,16 @@ final class Reader implements AutoCloseable {
       replication.checkReplicas();
     }
     replication.sendIfDue(now::state);
-    long end = System.nanoTime();
+    long end = environment.nanoTime();
     refreshDueNanos = end + Math.max(REFRESH_NANOS, PAUSE_FACTOR * (end - begin));
   }
 
   private void save(ChangeStream now) throws IOException {
-    long begin = System.nanoTime();
+    long begin = environment.nanoTime();
     file.save(now.state());
     savedPositions = now.positionsHash();
     unsaved = false;
-    long end = System.nanoTime();
+    long end = environment.nanoTime();
     saveDueNanos = end + Math.max(IDLE_NANOS, PAUSE_FACTOR * (end - begin));
   }
 

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.util.BitSet;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.random.RandomGenerator;
 
 /**
  * The dataset at one offset, as a temporary file of commands written by {@link SnapshotWriter}.
@@ -41,13 +41,15 @@ final class Snapshot implements AutoCloseable {
   private final FileChannel file;
   private final long bytes;
   private final BitSet copies;
-  private final long first = ThreadLocalRandom.current().nextLong(1, IDENTITIES) << POSITION_BITS;
+  private final long first;
   private final StreamDecoder decoder;
   private final ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
   private final ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
 
-  Snapshot(long offset, FileChannel file, BitSet copies, CommandLookup commands)
+  Snapshot(
+      long offset, FileChannel file, BitSet copies, CommandLookup commands, RandomGenerator random)
       throws IOException {
+    first = random.nextLong(1, IDENTITIES) << POSITION_BITS;
     this.copies = copies;
     this.offset = offset;
     this.file = file;

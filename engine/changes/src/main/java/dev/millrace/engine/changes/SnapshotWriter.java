@@ -22,8 +22,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
-import java.nio.file.FileStore;
 import java.util.BitSet;
+import java.util.function.LongSupplier;
 
 /**
  * Converts a base RDB into a {@link Snapshot} file, which holds the commands that create each key.
@@ -42,7 +42,7 @@ final class SnapshotWriter implements RdbVisitor, AutoCloseable {
   private static final byte[] REPLACE = ascii("REPLACE");
 
   private final DataOutputStream file;
-  private final FileStore volume;
+  private final LongSupplier freeBytes;
   private final RequestBuffer batch = new RequestBuffer();
   private final Request request = new Request();
   private final DumpPayload payload = new DumpPayload();
@@ -55,8 +55,11 @@ final class SnapshotWriter implements RdbVisitor, AutoCloseable {
   private long spaceCheckedAt;
 
   SnapshotWriter(
-      FileChannel channel, FileStore volume, CommandLookup commands, EncodingLimits encodings) {
-    this.volume = volume;
+      FileChannel channel,
+      LongSupplier freeBytes,
+      CommandLookup commands,
+      EncodingLimits encodings) {
+    this.freeBytes = freeBytes;
     file =
         new DataOutputStream(
             new BufferedOutputStream(Channels.newOutputStream(channel), BUFFER_BYTES));
@@ -141,7 +144,7 @@ final class SnapshotWriter implements RdbVisitor, AutoCloseable {
       }
       if (position - spaceCheckedAt >= SPACE_CHECK_BYTES) {
         spaceCheckedAt = position;
-        if (volume.getUsableSpace() < position) {
+        if (freeBytes.getAsLong() < position) {
           throw new IOException("it needs more than half of the volume's free space");
         }
       }

@@ -8,6 +8,7 @@ import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.ThreadPriority;
 import dev.millrace.aof.files.FileErrors;
+import dev.millrace.aof.files.Volume;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.changes.StreamState.Origin;
 import dev.millrace.engine.plugin.PluginContext;
@@ -58,6 +59,7 @@ final class Snapshots implements AutoCloseable {
   private record Build(BaseInfo base, FileChannel file, FutureTask<BitSet> task, Thread thread) {}
 
   private final PluginContext server;
+  private final Environment environment;
   private final SegmentedLog log;
   private Origin origin = Origin.UNKNOWN;
   private @Nullable BaseInfo inspected;
@@ -67,6 +69,7 @@ final class Snapshots implements AutoCloseable {
 
   Snapshots(PluginContext server, SegmentedLog log) {
     this.server = server;
+    environment = server.machine().environment();
     this.log = log;
   }
 
@@ -117,7 +120,7 @@ final class Snapshots implements AutoCloseable {
     if (origin == Origin.EMPTY) {
       return null;
     }
-    usedNanos = System.nanoTime();
+    usedNanos = environment.nanoTime();
     if (retainFrom() < log.held().start()) {
       close();
     }
@@ -141,7 +144,8 @@ final class Snapshots implements AutoCloseable {
             running.base().offset(),
             running.file(),
             running.task().resultNow(),
-            server.commands().lookup());
+            server.commands().lookup(),
+            environment.newRandom());
     build = null;
     return current;
   }
@@ -155,10 +159,14 @@ final class Snapshots implements AutoCloseable {
     FileChannel file = temporaryFile();
     FutureTask<BitSet> task = new FutureTask<>(() -> convert(base, file));
     Thread thread =
-        ThreadPriority.newLowPriorityThread(Environment.SYSTEM, "changes-snapshot", NICE, task);
+        ThreadPriority.newLowPriorityThread(environment, "changes-snapshot", NICE, task);
     build = new Build(base, file, task, thread);
     thread.start();
     return build;
+  }
+
+  private long freeBytes() {
+    return Volume.of(directory()).usableBytes(directory());
   }
 
   private Path directory() {
@@ -185,10 +193,7 @@ final class Snapshots implements AutoCloseable {
                 server.config().persistence.rdbchecksum.value());
         SnapshotWriter writer =
             new SnapshotWriter(
-                file,
-                Files.getFileStore(directory()),
-                server.commands().lookup(),
-                server.config().encodings)) {
+                file, this::freeBytes, server.commands().lookup(), server.config().encodings)) {
       reader.read(writer);
       writer.finish();
       return writer.copies();
@@ -215,7 +220,7 @@ final class Snapshots implements AutoCloseable {
               + " is from a snapshot that no longer exists. Discard your copy and resume from ID 0"
               + " (for a group, with XGROUP SETID)");
     }
-    usedNanos = System.nanoTime();
+    usedNanos = environment.nanoTime();
     return current;
   }
 
@@ -230,7 +235,7 @@ final class Snapshots implements AutoCloseable {
   /** Deletes a snapshot that has not been read for a while. */
   void expire() throws IOException {
     boolean building = build != null && !build.task().isDone();
-    if (!building && System.nanoTime() - usedNanos >= UNUSED_NANOS) {
+    if (!building && environment.nanoTime() - usedNanos >= UNUSED_NANOS) {
       close();
     }
   }
@@ -240,7 +245,7 @@ final class Snapshots implements AutoCloseable {
    * space. This happens even while consumers are reading the snapshot.
    */
   void deleteIfLowOnSpace() throws IOException {
-    if (current != null && current.bytes() > Files.getFileStore(directory()).getUsableSpace()) {
+    if (current != null && current.bytes() > freeBytes()) {
       LOG.warn(
           "Deleting the change stream's snapshot, which takes more than half of the volume's free space. Its readers must start again.");
       close();

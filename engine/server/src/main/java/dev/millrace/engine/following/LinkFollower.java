@@ -134,7 +134,7 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
       if (link.is(from)) {
         from.acks().applied(stream.end());
         if (id != null) {
-          stream.adoptHistory(vetting.historyOf(from, id).history());
+          stream.adoptHistory(vetting.historyOf(from, id));
         }
       }
       return true;

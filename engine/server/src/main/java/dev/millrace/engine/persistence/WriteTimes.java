@@ -2,6 +2,7 @@ package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.SegmentImport;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.files.DiskStep;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.backlog.Environment;
@@ -163,17 +164,21 @@ public final class WriteTimes {
   }
 
   /**
-   * Adds the times of a fetched segment that ends at {@code end}, unless a full sync or a rollback
-   * has replaced the AOF meanwhile. Does I/O; any thread but the executor.
+   * Adds the times of a fetched segment, unless a full sync or a rollback has replaced the AOF
+   * meanwhile, and then the segment. In the other order, a crash would leave it without times. Does
+   * I/O; any thread but the executor.
    */
-  public void prepend(WriteTimesFile.Older times, long end, SegmentedLog log, SegmentImport source)
+  public void prepend(
+      WriteTimesFile.Older times, SegmentedLog log, SegmentImport source, DiskStep addSegment)
       throws IOException {
     writing.lock();
     try {
       if (source.isOfCurrentLog()) {
-        times.prepend(end);
-        findOldestServable(new WriteTimesFile(log.directory()), log);
+        times.prepend();
       }
+      // Under the lock, because appending drops times that precede the first segment.
+      addSegment.run();
+      findOldestServable(new WriteTimesFile(log.directory()), log);
     } finally {
       writing.unlock();
     }

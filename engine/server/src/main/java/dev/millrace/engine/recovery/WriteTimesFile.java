@@ -1,5 +1,6 @@
 package dev.millrace.engine.recovery;
 
+import dev.millrace.aof.files.Volume;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.format.TimeSearch;
 import java.io.IOException;
@@ -134,6 +135,15 @@ public final class WriteTimesFile implements ReplayTimes {
             path, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
       long count = countBefore(file, mark.offset() + 1);
       TimeMark discarded = markAt(file, count);
+      if (discarded != null && mark.origin() == TimeMark.Origin.RECEIPT) {
+        // Of the records at a divergence point, only the first dates writes that remain. The others
+        // say that nothing was written until their time, which need not be true of the new master.
+        long first = countBefore(file, mark.offset());
+        if (first < count) {
+          count = first + 1;
+          discarded = null;
+        }
+      }
       file.truncate(count * RECORD_BYTES);
       if (discarded != null && discarded.millis() <= mark.millis()) {
         // The AOF was truncated, so the time records beyond its new end were just dropped. The
@@ -188,6 +198,24 @@ public final class WriteTimesFile implements ReplayTimes {
     return source.around(last.offset() + 1).stream().dropWhile(last::equals).toList();
   }
 
+  /**
+   * The offset up to which all records from {@code offset} on are times of receipt, or that offset.
+   */
+  public long receivedUpTo(long offset) throws IOException {
+    long upTo = offset;
+    for (List<TimeMark> marks = read(offset, MARKS_MAX);
+        !marks.isEmpty();
+        marks = read(upTo + 1, MARKS_MAX)) {
+      for (TimeMark mark : marks) {
+        if (mark.origin() != TimeMark.Origin.RECEIPT) {
+          return upTo;
+        }
+        upTo = mark.offset();
+      }
+    }
+    return upTo;
+  }
+
   /** Begins the records of a segment that is added before the AOF's first one. */
   public Older older() {
     return new Older();
@@ -198,6 +226,7 @@ public final class WriteTimesFile implements ReplayTimes {
     private final Path temporary = path.resolveSibling("times.older");
     private @Nullable FileChannel file;
     private long count;
+    private long lastOffset;
 
     private Older() {}
 
@@ -207,21 +236,23 @@ public final class WriteTimesFile implements ReplayTimes {
         file = create(temporary);
       }
       write(file, count++, mark);
+      lastOffset = mark.offset();
     }
 
-    /** Puts the records in place of those before {@code end}. Counts as writing the times. */
-    public void prepend(long end) throws IOException {
+    /** Puts the records in place of those up to their last offset. Counts as writing the times. */
+    public void prepend() throws IOException {
       if (file == null) {
         return;
       }
       file.position(count * RECORD_BYTES);
       try (FileChannel newer = FileChannel.open(path, StandardOpenOption.READ)) {
-        copyRest(newer, countBefore(newer, end) * RECORD_BYTES, file);
+        copyRest(newer, countBefore(newer, lastOffset + 1) * RECORD_BYTES, file);
       } catch (NoSuchFileException _) {
         // Nothing has been recorded yet.
       }
       file.force(false);
       Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
+      Volume.of(path).syncDirectory(Objects.requireNonNull(path.getParent()));
     }
 
     @Override

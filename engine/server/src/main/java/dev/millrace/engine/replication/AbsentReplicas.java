@@ -134,25 +134,17 @@ final class AbsentReplicas {
     }
   }
 
-  /** Removes the entry of a replica that another server answers for. Its grace period continues. */
+  /** Removes the entry of a replica that has moved elsewhere. Its grace period continues. */
   void unlist(ReplicaOf address) {
     entries.removeIf(each -> each.address().equals(address));
   }
 
-  /**
-   * Removes the entry of a replica that has reconnected from a new address. Finds the entry by the
-   * replication ID and offset in the PSYNC, and prefers an entry with the same port. Returns false
-   * if none matches.
-   *
-   * <p>The entry's {@link Grace} period continues, because the PSYNC may come from a clone while
-   * the original replica is still disconnected.
-   */
-  boolean forgetMoved(ReplicaOf newAddress, ReplicationId askedId, long askedOffset) {
+  /** The addresses of the entries from which a PSYNC with this ID and offset could come. */
+  List<ReplicaOf> matching(ReplicationId askedId, long askedOffset) {
     return entries.stream()
         .filter(each -> each.matchesPsync(askedId, askedOffset))
-        .min(Comparator.comparing(each -> each.address().port() != newAddress.port()))
-        .map(entries::remove)
-        .orElse(false);
+        .map(AbsentReplica::address)
+        .toList();
   }
 
   void forgetAll() {

@@ -15,12 +15,13 @@ import java.util.List;
  * @param fetchFrom the oldest offset that a replica needs and the AOF lacks; {@link #NOTHING} if
  *     there is none
  * @param fetchBytes the length of the stream from there to the start of the AOF
+ * @param obstacle why no fetch would serve some replica, with the remedy; empty if there is none
  */
-public record Coverage(Verdict verdict, long fetchFrom, long fetchBytes) {
+public record Coverage(Verdict verdict, long fetchFrom, long fetchBytes, String obstacle) {
   public static final long NOTHING = Long.MAX_VALUE;
 
-  static final Coverage COMPLETE = new Coverage(Verdict.COMPLETE, NOTHING, 0);
-  static final Coverage UNKNOWN = new Coverage(Verdict.UNKNOWN, NOTHING, 0);
+  static final Coverage COMPLETE = new Coverage(Verdict.COMPLETE, NOTHING, 0, "");
+  static final Coverage UNKNOWN = new Coverage(Verdict.UNKNOWN, NOTHING, 0, "");
 
   /** The value of {@code log_covers_replicas}. */
   public enum Verdict {
@@ -60,6 +61,7 @@ public record Coverage(Verdict verdict, long fetchFrom, long fetchBytes) {
     long first = held == null ? own.end() : held.start();
     Verdict verdict = Verdict.COMPLETE;
     long from = NOTHING;
+    String obstacle = "";
     for (KnownReplica known : replicas) {
       AbsentReplica replica = known.position();
       boolean needsHistory = known.status().needsHistory();
@@ -71,14 +73,25 @@ public record Coverage(Verdict verdict, long fetchFrom, long fetchBytes) {
       if (mayBeStalled || (needsHistory && !(keepsHistory && serves(own, replica)))) {
         verdict = Verdict.INCOMPLETE;
       }
-      if (needsHistory
-          && replica.offset() < first
-          && own.history().covers(replica.id(), replica.offset())
-          && own.end() - replica.offset() <= ResyncPolicy.allowedGap(own)) {
-        from = Math.min(from, replica.offset());
+      if (needsHistory) {
+        String against = obstacle(own, replica);
+        if (against.isEmpty() && replica.offset() < first) {
+          from = Math.min(from, replica.offset());
+        } else if (!against.isEmpty() && !serves(own, replica)) {
+          obstacle = against;
+        }
       }
     }
-    return new Coverage(verdict, from, from == NOTHING ? 0 : first - from);
+    return new Coverage(verdict, from, from == NOTHING ? 0 : first - from, obstacle);
+  }
+
+  private static String obstacle(ResyncSources own, AbsentReplica replica) {
+    if (!own.history().covers(replica.id(), Math.min(replica.offset(), own.end()))) {
+      return "this server does not know the replication ID of a replica; give masteruser +info +millrace|history, and reconnect with CLIENT KILL TYPE master";
+    }
+    return own.end() - replica.offset() > ResyncPolicy.allowedGap(own)
+        ? "a replica has missed more than this server would send; raise " + ResyncPolicy.GAP_SETTING
+        : "";
   }
 
   /** Whether the replica would get a partial resync, once this server has reached its offset. */

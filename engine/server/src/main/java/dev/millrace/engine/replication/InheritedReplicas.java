@@ -8,6 +8,7 @@ import dev.millrace.engine.replication.KnownReplica.Status;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -148,6 +149,13 @@ public final class InheritedReplicas {
       }
     }
     return claims;
+  }
+
+  /** The absent replicas for which segments are kept, also after their grace period. */
+  Stream<AbsentReplica> kept() {
+    return entries.stream()
+        .filter(each -> keepsSegments && each.status() == Status.ABSENT)
+        .map(KnownReplica::position);
   }
 
   private @Nullable Claim claimOf(KnownReplica replica, long nowMillis, long graceMillis) {

@@ -8,6 +8,7 @@ import dev.millrace.engine.persistence.CurrentAof;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,6 +71,13 @@ final class ReplicaClaims {
     replicas.absent().graces().forEach(grace -> claims.add(grace.claim()));
     claims.addAll(replicas.inherited().claims(nowMillis, graceMillis.getAsLong()));
     open.retention().claim(claims);
+    open.retention()
+        .absentFrom(
+            Stream.concat(replicas.absent().all().stream(), replicas.inherited().kept())
+                .filter(each -> each.reported() != Outlook.State.LOST)
+                .mapToLong(AbsentReplica::neededOffset)
+                .min()
+                .orElse(Long.MAX_VALUE));
   }
 
   /**

@@ -57,16 +57,20 @@ public final class Replicas {
       absent.unlistedReconnected(askedId, askedOffset);
     }
     ReplicaOf address = replica.announced();
-    if (!replica.isServer()
-        || absent.forget(address)
-        || at(address) != null
-        || askedId == null
-        || absent.forgetMoved(address, askedId, askedOffset)) {
-      return;
+    if (replica.isServer() && !absent.forget(address) && at(address) == null && askedId != null) {
+      forgetMoved(askedId, askedOffset, nowMillis);
     }
-    // The replica is not in the list of disconnected replicas. It may have reconnected from a new
-    // address before its old connection timed out. Look for that old connection, and mark it as
-    // stale.
+  }
+
+  /**
+   * Forgets the former address of a replica that returns under a new one: an entry, or a connection
+   * that has not timed out yet. Its position is the only evidence, so all stay if several match.
+   *
+   * <p>The {@link Grace} period continues, because the PSYNC may come from a clone.
+   */
+  private void forgetMoved(ReplicationId askedId, long askedOffset, long nowMillis) {
+    List<ReplicaOf> listed = absent.matching(askedId, askedOffset);
+    List<Replica> silent = new ArrayList<>();
     for (Replica former : attached) {
       AbsentReplica position = former.position();
       if (position != null
@@ -74,9 +78,12 @@ public final class Replicas {
           && !former.isSuperseded()
           && position.matchesPsync(askedId, askedOffset)
           && nowMillis - former.ackMillis() >= SILENT_MILLIS) {
-        former.superseded();
-        return;
+        silent.add(former);
       }
+    }
+    if (listed.size() + silent.size() == 1) {
+      listed.forEach(absent::unlist);
+      silent.forEach(Replica::superseded);
     }
   }
 

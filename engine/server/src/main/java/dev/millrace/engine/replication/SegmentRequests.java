@@ -57,15 +57,16 @@ final class SegmentRequests {
 
   /** Sends that segment, if the history up to {@code end} is the one of this ID (law L5). */
   void send(Call call, @Nullable ReplicationId id, long end) {
+    long timesUpTo = call.argc() > 4 ? call.longArgument(4) : end - 1;
     Client client = call.client();
     Connection connection = client.connection();
     if (connection == null || client.isReplica() || client.reply().bytesPending() > 0) {
       throw new CommandError("ERR SYNC and PSYNC are invalid with pending output");
     }
     SegmentedLog log = feeds.log().log();
-    boolean isOwnHistory = id != null && history.get().covers(id, end);
+    long sharedEnd = id == null ? -1 : history.get().validUpTo(id);
     SegmentExport export =
-        log != null && isOwnHistory && !feeds.log().state().isTerminal()
+        log != null && end <= sharedEnd && !feeds.log().state().isTerminal()
             ? SegmentExport.open(log, end)
             : null;
     if (log == null || export == null) {
@@ -78,6 +79,7 @@ final class SegmentRequests {
             connection,
             log,
             export,
+            Math.min(timesUpTo, sharedEnd),
             feeds.threads(),
             feeds.counters(),
             failure -> executor.execute(() -> ended(connection, waiting, failure)))

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.core.ReplicaCondition.Origin;
+import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.keyspace.ExpiryMode;
 import java.io.IOException;
 import java.util.SplittableRandom;
@@ -30,7 +31,7 @@ class StreamOwnershipTest {
   void follow() throws IOException {
     parts.replication.history(ReplicationHistory.startingWith(OWN_ID));
     stream.becomeReplica();
-    stream.adoptHistory(ReplicationHistory.ofMaster(MASTER_ID));
+    stream.adoptHistory(MasterHistory.ofId(MASTER_ID));
     byte[] sent = FollowerParts.bytes("NOTE word");
     parts.apply(sent);
   }

@@ -13,7 +13,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.RespClient;
+import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -38,6 +40,12 @@ class HistoryFetchTest {
   private static String timeAfter(SimulatedServer server, long offset) {
     String marks = server.client().text("MILLRACE", "TIMES", offset + 1);
     return marks.substring(marks.indexOf(','), marks.indexOf(']'));
+  }
+
+  /** The recorded times within a range of offsets, as far as one reply has them. */
+  private static List<?> times(SimulatedServer server, long from, long to) {
+    return ((List<?>) Objects.requireNonNull(server.client().call("MILLRACE", "TIMES", from)))
+        .stream().filter(mark -> (Long) ((List<?>) mark).getFirst() <= to).toList();
   }
 
   private static void awaitState(SimulatedServer replica, String state) {
@@ -74,6 +82,100 @@ class HistoryFetchTest {
     failOver(master, successor);
     master.stop();
     assertThat(outage.returnTo(successor)).isEqualTo("in-log");
+  }
+
+  @Test
+  @Simulated
+  void aNewNodeShouldHaveExactlyItsMastersTimesUpToTheEndOfItsCatchUp() {
+    SimulatedServer master = new Outage(node()).master;
+    for (int i = 0; i < 12; i++) {
+      // Every other write ends a segment.
+      master.client().text("SET", "order" + i, "x".repeat(10_000));
+      sleepMillis(i * 300);
+      if (i == 8) {
+        rewrite(master);
+      }
+    }
+    SimulatedServer successor = joining(master);
+    awaitCoverage(successor);
+    long first = firstOffset(successor);
+
+    assertThat(times(successor, first, master.offset()))
+        .hasSizeGreaterThan(24)
+        .isEqualTo(times(master, first, master.offset()));
+  }
+
+  @Test
+  @Simulated
+  void theTimesOfASegmentShouldBeCompleteIfTheyTakeSeveralTurnsToSend() {
+    SimulatedServer master = new Outage(node("aof-segment-size 1mb")).master;
+    long from = master.offset();
+    for (int i = 0; i < 1100; i++) {
+      master.client().text("INCR", "counter");
+      sleepMillis(250);
+    }
+    rewrite(master);
+    SimulatedServer successor = joining(master);
+    awaitCoverage(successor);
+
+    for (long at = from; at < master.offset(); at += 10_000) {
+      assertThat(times(successor, at, master.offset()))
+          .isEqualTo(times(master, at, master.offset()));
+    }
+  }
+
+  @Test
+  @Simulated
+  void aCrashRightAfterASegmentHasJoinedTheAofShouldNotCostItsTimes() {
+    SimulatedServer master = longOutage("repl-transfer-max-rate 100kb").master;
+    SimulatedServer successor = joining(master);
+    successor.disk.device().delayFsyncs(Duration.ofMillis(500));
+    long synced = firstOffset(successor);
+    while (firstOffset(successor) == synced) {
+      sleepMillis(10);
+    }
+    successor.kill();
+    successor.disk.device().repair();
+    successor.restart();
+
+    long first = firstOffset(successor);
+    assertThat(first).isLessThan(synced);
+    assertThat(times(successor, first, synced))
+        .isNotEmpty()
+        .isEqualTo(times(master, first, synced));
+  }
+
+  @Test
+  @Simulated
+  void afterAPeakANewNodeShouldKeepWhatItsMasterKeepsUntilTheReplicaReturns() {
+    Outage outage = new Outage(node());
+    SimulatedServer master = outage.master;
+    master.host.autoRetentionBytesMin(200 << 10);
+    write(master, 250);
+    rewrite(master);
+    SimulatedServer successor = node();
+    successor.host.autoRetentionBytesMin(200 << 10);
+    successor.follow(master);
+    awaitCoverage(successor);
+    failOver(master, successor);
+    master.stop();
+    successor.stop();
+    successor.restart();
+    sleepMillis(3000);
+
+    assertThat(outage.returnTo(successor)).isEqualTo("in-log");
+    successor.client().text("MILLRACE", "FORGET", master.address(), master.port());
+    eventually(() -> successor.offset() - firstOffset(successor) <= 200 << 10);
+  }
+
+  @Test
+  @Simulated
+  void aNewNodeThatWouldNotServeSoLongAGapShouldNameTheSetting() {
+    SimulatedServer successor = joining(longOutage().master, "repl-log-max-gap-percent 1");
+
+    eventually(() -> successor.log().contains("raise repl-log-max-gap-percent"));
+    assertThat(field(successor, "log_covers_replicas")).isEqualTo("0");
+    assertThat(field(successor, "log_fetch_reason")).endsWith("raise repl-log-max-gap-percent");
   }
 
   @Test
@@ -166,8 +268,10 @@ class HistoryFetchTest {
     assertThat(outage.master.infoNumber("stats", "total_net_repl_output_bytes")).isEqualTo(sent);
     assertThat(field(successor, "log_covers_replicas")).isEqualTo("0");
     assertThat(successor.log()).containsOnlyOnce("raise aof-retention-size");
+    assertThat(field(successor, "log_fetch_reason")).endsWith("raise aof-retention-size");
     successor.client().text("CONFIG", "SET", "aof-retention-size", "1mb");
     awaitCoverage(successor);
+    assertThat(successor.info("replication")).doesNotContainKey("log_fetch_reason");
   }
 
   @ParameterizedTest

@@ -62,4 +62,19 @@ class WriteTimesFileTest {
     assertThat(file.read(1, 10))
         .containsExactly(new TimeMark(100, 1500, MASTER), new TimeMark(100, 9000, MASTER));
   }
+
+  @Test
+  void aFormerMasterShouldNotClaimThatNothingWasWrittenUntilItsDiscardedWrites()
+      throws IOException {
+    WriteTimesFile file = new WriteTimesFile(directory);
+    TimeMark lastShared = new TimeMark(100, 1500, MASTER);
+    TimeMark received = new TimeMark(100, 9000, TimeMark.Origin.RECEIPT);
+    file.append(lastShared, 0);
+    file.append(new TimeMark(100, 7000, MASTER), 0);
+    file.append(new TimeMark(200, 7000, MASTER), 0);
+
+    file.append(received, 0);
+
+    assertThat(file.read(0, 10)).containsExactly(lastShared, received);
+  }
 }

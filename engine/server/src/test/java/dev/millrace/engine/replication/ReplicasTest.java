@@ -91,15 +91,36 @@ class ReplicasTest {
   @Test
   void shouldRecognizeAReplicaAfterAnAddressChange() {
     disconnects(syncs("a", 1, 10));
-    disconnects(syncs("b", 2, 10));
-    sendsPsync("stranger", 2, FOREIGN, 10);
-    resumes("behind", 2, 9);
-    resumes("ahead", 2, 11);
+    disconnects(syncs("b", 2, 20));
+    sendsPsync("stranger", 2, FOREIGN, 20);
+    resumes("behind", 2, 19);
+    resumes("ahead", 2, 21);
     assertThat(absent()).hasSize(2);
-    resumes("b-moved", 2, 10);
+    resumes("b-moved", 1, 20);
     assertThat(absent()).containsExactly("a:1@10");
     resumes("a-moved", 3, 10);
     assertThat(absent()).isEmpty();
+  }
+
+  @Test
+  void aReplicaAtANewAddressShouldLeaveAllEntriesThatCouldBeItsOwn() {
+    disconnects(syncs("a", 1, 10));
+    disconnects(syncs("b", 1, 10));
+    disconnects(syncs("c", 2, 10));
+    resumes("moved", 1, 10);
+    resumes("moved", 2, 10);
+    assertThat(absent()).containsExactly("a:1@10", "b:1@10", "c:2@10");
+  }
+
+  @Test
+  void aReplicaWhoseOldConnectionIsStillOpenShouldNotTakeAnotherOffTheList() {
+    disconnects(syncs("away", 1, 10));
+    List<Replica> silent = List.of(syncs("a", 1, 10), syncs("b", 1, 20), syncs("c", 1, 20));
+    nowMillis += 10_000;
+    resumes("a-moved", 1, 10);
+    resumes("c-moved", 1, 20);
+    silent.forEach(this::disconnects);
+    assertThat(absent()).containsExactly("away:1@10", "a:1@10", "b:1@20", "c:1@20");
   }
 
   @Test

@@ -48,6 +48,10 @@ public final class HistoryFetch implements Periodic {
   /** The state while there is no reason to idle. */
   private FetchState state = FetchState.WAITING;
 
+  /** How the last fetcher has ended. */
+  private SegmentFetcher.Outcome last = SegmentFetcher.Outcome.STOPPED;
+
+  private String reportedObstacle = "";
   private @Nullable SegmentFetcher fetcher;
   private @Nullable LinkEnds fetcherLink;
   private long retryAtMillis = Long.MIN_VALUE;
@@ -78,6 +82,7 @@ public final class HistoryFetch implements Periodic {
     replication.replicas().inherited().keepSegments(mayBePromoted());
     Coverage coverage = coverage();
     FetchState idle = reasonToIdle(coverage);
+    reportObstacle(coverage);
     if (fetcher != null) {
       supervise(fetcher, coverage, idle, nowMillis);
     } else if (idle == null && nowMillis >= retryAtMillis) {
@@ -94,6 +99,14 @@ public final class HistoryFetch implements Periodic {
       }
       reported.clear();
     }
+  }
+
+  private void reportObstacle(Coverage coverage) {
+    String obstacle = coverage.obstacle();
+    if (!obstacle.isEmpty() && !obstacle.equals(reportedObstacle) && mayBePromoted()) {
+      LOG.warn("A promotion of this replica would cost another one a full sync: {}.", obstacle);
+    }
+    reportedObstacle = obstacle;
   }
 
   private Coverage coverage() {
@@ -171,13 +184,15 @@ public final class HistoryFetch implements Periodic {
   }
 
   private void ended(SegmentFetcher.Outcome outcome, Coverage coverage, long nowMillis) {
+    boolean isOtherLimit = outcome.limit() != null && outcome.limit() != last.limit();
+    last = outcome;
     state = outcome.state();
     if (state == FetchState.WAITING) {
       return;
     }
     retryAtMillis = nowMillis + pauseMillis;
     pauseMillis = Math.min(2 * pauseMillis, RETRY_MILLIS_MAX);
-    if (reported.add(state)) {
+    if (reported.add(state) || isOtherLimit) {
       LOG.warn(
           "Cannot fetch {} of older AOF segments from the master, retrying: {}. Until then, a"
               + " promotion of this replica costs another one a full sync.",
@@ -193,7 +208,17 @@ public final class HistoryFetch implements Periodic {
     }
     Coverage coverage = coverage();
     FetchState idle = reasonToIdle(coverage);
-    coverage.write(out, idle != null ? idle : state);
+    FetchState shown = idle != null ? idle : state;
+    coverage.write(out, shown);
+    String reason =
+        switch (shown) {
+          case LIMITED, FAILING -> last.cause();
+          case NONE, FETCHING, WAITING -> coverage.obstacle();
+          case OFF -> "";
+        };
+    if (!reason.isEmpty()) {
+      out.field("log_fetch_reason", reason.replaceAll("[^ -~]", "?"));
+    }
   }
 
   /** Ends a running fetch without waiting for it. */

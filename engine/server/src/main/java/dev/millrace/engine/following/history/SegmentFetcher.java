@@ -4,9 +4,11 @@ import dev.millrace.aof.SegmentImport;
 import dev.millrace.aof.SegmentOffer;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.ThreadPriority;
+import dev.millrace.aof.files.DiskStep;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.following.link.MasterConnection;
 import dev.millrace.engine.following.link.MasterLinkSettings;
@@ -36,22 +38,42 @@ final class SegmentFetcher {
   /** A connection that is being opened cannot be cancelled, and the next fetcher waits for it. */
   private static final int CONNECT_SECONDS = 5;
 
-  /** Why a fetcher has ended. */
-  record Outcome(FetchState state, String cause) {
+  /**
+   * Why a fetcher has ended.
+   *
+   * @param cause includes the remedy, if there is one
+   */
+  record Outcome(FetchState state, String cause, @Nullable RetentionLimit limit) {
+    Outcome(FetchState state, String cause) {
+      this(state, cause, null);
+    }
+
     /** It has reached its offset, or was cancelled. */
     static final Outcome STOPPED = new Outcome(FetchState.WAITING, "");
 
     static final Outcome NOT_HELD =
-        new Outcome(FetchState.LIMITED, "the master's AOF does not hold them");
+        new Outcome(
+            FetchState.LIMITED,
+            "the master's AOF does not hold the segments; keep the master until the replicas that need them have returned");
 
-    static Outcome of(RetentionLimit limit) {
+    /** The refusal of a segment, where the AOF would have to hold {@code neededBytes} of stream. */
+    static Outcome of(RetentionLimit limit, long neededBytes) {
+      String needed = InfoWriter.human(neededBytes);
       String cause =
           switch (limit) {
-            case VOLUME -> "the volume has too little free space";
-            case BAD_SEGMENT -> "a later segment here is missing or corrupt";
-            case SIZE, TIME, MEMORY -> "this server would not keep them; raise " + limit.setting();
+            case VOLUME ->
+                "the volume has too little free space; make room for twice the %s that replicas need, and for a base"
+                    .formatted(needed);
+            case BAD_SEGMENT ->
+                "a later segment here is missing or corrupt; run BGREWRITEAOF, so that it is fetched again";
+            case SIZE, MEMORY ->
+                "this server would not keep the %s that replicas need; raise %s"
+                    .formatted(needed, limit.setting());
+            case TIME ->
+                "this server would not keep segments as old as replicas need; raise "
+                    + limit.setting();
           };
-      return new Outcome(FetchState.LIMITED, cause);
+      return new Outcome(FetchState.LIMITED, cause, limit);
     }
   }
 
@@ -143,7 +165,9 @@ final class SegmentFetcher {
 
   private Outcome fetchAll(MasterConnection conn) throws IOException {
     byte[] buffer = new byte[BUFFER_BYTES];
-    for (long end = target.end(); end > fromOffset; end = target.end()) {
+    for (long end = target.end(), from = fromOffset;
+        end > from;
+        end = target.end(), from = fromOffset) {
       String described = conn.request("REPLCONF", SegmentProtocol.DESCRIBE, Long.toString(end));
       SegmentOffer expected = SegmentProtocol.parseOffer(described, end);
       if (expected == null) {
@@ -151,10 +175,16 @@ final class SegmentFetcher {
       }
       RetentionLimit limit = target.refusal(expected);
       if (limit != null) {
-        return Outcome.of(limit);
+        return Outcome.of(limit, log.writtenOffset() - from);
       }
       // The master may have compressed or deleted the segment since.
-      String header = conn.request("PSYNC", id.hex(), Long.toString(end + 1), SegmentProtocol.SEND);
+      String header =
+          conn.request(
+              "PSYNC",
+              id.hex(),
+              Long.toString(end + 1),
+              SegmentProtocol.SEND,
+              Long.toString(timesUpTo(end)));
       SegmentOffer offer = SegmentProtocol.parseOffer(header, end);
       if (offer == null) {
         return Outcome.NOT_HELD;
@@ -164,6 +194,16 @@ final class SegmentFetcher {
       progress = Progress.HAS_ADDED;
     }
     return Outcome.STOPPED;
+  }
+
+  /**
+   * The master's times also replace the first times of receipt. Those are of the catch-up after the
+   * full sync, and next to exact ones they would show a pause in the writes that never was.
+   */
+  private long timesUpTo(long end) throws IOException {
+    return hasAdded()
+        ? end
+        : Math.min(new WriteTimesFile(log.directory()).receivedUpTo(end), log.writtenOffset());
   }
 
   private static ByteBuffer read(MasterConnection conn, byte[] buffer, long bytesMax)
@@ -179,8 +219,9 @@ final class SegmentFetcher {
       for (; !SegmentProtocol.isChecksum(line); line = conn.line()) {
         older.add(SegmentProtocol.parseMark(line));
       }
-      target.add(offer, SegmentProtocol.parseChecksum(line), bytes -> read(conn, buffer, bytes));
-      times.prepend(older, offer.end(), log, target);
+      int crc32c = SegmentProtocol.parseChecksum(line);
+      DiskStep addSegment = target.receive(offer, crc32c, bytes -> read(conn, buffer, bytes));
+      times.prepend(older, log, target, addSegment);
     }
     SegmentProtocol.requireEnd(conn.line());
   }

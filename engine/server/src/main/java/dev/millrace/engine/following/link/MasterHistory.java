@@ -78,6 +78,12 @@ public record MasterHistory(
         ReplicationHistory.ofMaster(id), Long.MAX_VALUE, Long.MAX_VALUE, false);
   }
 
+  /** The IDs of a replica that continues this master's stream from {@code end}. */
+  public ReplicationHistory adoptedBy(ReplicationHistory replicas, long end) {
+    boolean hasOnlyItsId = offset == Long.MAX_VALUE;
+    return hasOnlyItsId ? replicas.adopt(history, end) : replicas.adoptReported(history, end);
+  }
+
   /** Returns a copy with more complete replication IDs. */
   public MasterHistory with(ReplicationHistory completed) {
     return new MasterHistory(completed, oldestOffset, offset, isReplica);

@@ -10,15 +10,18 @@ import org.jspecify.annotations.Nullable;
  * first, because its retention may have no room for the segment.
  *
  * <pre>
- *   REPLCONF segment-before ‹end›    +‹start› ‹stored bytes› ‹age in ms›, or +NONE
- *   PSYNC ‹ID› ‹end + 1› SEGMENT     newlines while the segment is verified
- *                                    +‹start› ‹stored bytes› ‹age in ms›, or +NONE alone
- *                                    +‹offset› ‹ms› ‹origin›, for each time that is recorded
- *                                    :‹CRC-32C of the plain bytes›
- *                                    the stored bytes
- *                                    newlines while the next one is verified
- *                                    +OK
+ *   REPLCONF segment-before ‹end›   +‹start› ‹stored bytes› ‹age in ms›, or +NONE
+ *   PSYNC ‹ID› ‹end + 1› SEGMENT    newlines while the segment is verified
+ *       [‹times up to›]             +‹start› ‹stored bytes› ‹age in ms›, or +NONE alone
+ *                                   +‹offset› ‹ms› ‹origin›, for each time that is recorded
+ *                                   :‹CRC-32C of the plain bytes›
+ *                                   the stored bytes
+ *                                   newlines while the next one is verified
+ *                                   +OK
  * </pre>
+ *
+ * <p>The times are those from {@code start} up to the given offset, or else up to {@code end - 1}.
+ * Release 0.8.0 gives no such offset and ignores it, and moves a time at {@code end} one byte back.
  *
  * <p>The second request is a PSYNC, so that only a user who may read the stream gets a segment.
  */

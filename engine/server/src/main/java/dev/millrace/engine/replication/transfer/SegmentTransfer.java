@@ -48,13 +48,19 @@ public final class SegmentTransfer implements TurnTaker, TransferPeer {
   private @Nullable TransferSocket socket;
   private Stage stage = Stage.VERIFYING;
   private long keepaliveNanos;
+  private final long timesUpTo;
   private long timesFrom;
 
-  /** Takes ownership of {@code export}. */
+  /**
+   * Takes ownership of {@code export}.
+   *
+   * @param timesUpTo the last offset whose times are sent
+   */
   public SegmentTransfer(
       Connection connection,
       SegmentedLog log,
       SegmentExport export,
+      long timesUpTo,
       TransferThreads threads,
       ReplicationCounters counters,
       Listener listener) {
@@ -65,7 +71,8 @@ public final class SegmentTransfer implements TurnTaker, TransferPeer {
     this.counters = counters;
     this.listener = listener;
     this.keepaliveNanos = log.environment().nanoTime();
-    this.timesFrom = export.offer().start() + 1;
+    this.timesFrom = export.offer().start();
+    this.timesUpTo = timesUpTo;
   }
 
   /** Takes the connection's socket, and queues for the first turn. */
@@ -152,17 +159,16 @@ public final class SegmentTransfer implements TurnTaker, TransferPeer {
         log.isInMemory()
             ? List.of()
             : new WriteTimesFile(log.directory()).read(timesFrom, MARKS_PER_TURN);
+    boolean isLast = marks.size() < MARKS_PER_TURN || marks.getLast().offset() > timesUpTo;
+    // The last offset of a page may have more marks, so the next page begins with it.
+    long upTo = isLast ? timesUpTo : Math.max(timesFrom, marks.getLast().offset() - 1);
+    timesFrom = upTo + 1;
     StringBuilder lines = new StringBuilder();
     for (TimeMark mark : marks) {
-      // A mark dates the bytes before it. One at the end itself would date the receiver's base.
-      long offset = Math.min(mark.offset(), export.offer().end() - 1);
-      lines.append(SegmentProtocol.line(new TimeMark(offset, mark.millis(), mark.origin())));
-      timesFrom = offset + 1;
-      if (timesFrom == export.offer().end()) {
-        break;
+      if (mark.offset() <= upTo) {
+        lines.append(SegmentProtocol.line(mark));
       }
     }
-    boolean isLast = marks.isEmpty() || timesFrom == export.offer().end();
     out.queue(isLast ? lines + SegmentProtocol.checksumLine(export.crc32c()) : lines.toString());
     return isLast ? Stage.BYTES : Stage.TIMES;
   }

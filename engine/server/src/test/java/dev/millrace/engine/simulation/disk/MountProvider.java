@@ -104,6 +104,9 @@ final class MountProvider extends FileSystemProvider {
       disk().recount();
     }
     DiskChannel channel = new DiskChannel(mount, file, path.toString());
+    if (options.contains(StandardOpenOption.DELETE_ON_CLOSE)) {
+      delete(path);
+    }
     channel.position(options.contains(StandardOpenOption.APPEND) ? file.size() : 0);
     return channel;
   }

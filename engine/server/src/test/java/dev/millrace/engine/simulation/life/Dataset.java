@@ -4,9 +4,11 @@ import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.simulation.InvariantViolation;
 import dev.millrace.engine.simulation.machine.Service;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
@@ -14,9 +16,7 @@ import java.util.stream.Collectors;
  * returns once every present node has it, so no later event may lose it.
  */
 final class Dataset {
-  /** In a cluster, these keys are in slot 0. */
-  private static final String KEY = "{06S}key:";
-
+  private static final String KEY = Observer.KEY_PREFIX;
   private static final String OTHER_KEY = "{06S}other:";
   private static final String PADDING = "x".repeat(16 << 10);
 
@@ -24,6 +24,7 @@ final class Dataset {
   private final Nodes nodes;
   private final List<String> keys = new ArrayList<>();
   private int written;
+  private long changedMillis;
 
   Dataset(Operator operator, Nodes nodes) {
     this.operator = operator;
@@ -32,6 +33,15 @@ final class Dataset {
 
   int size() {
     return keys.size();
+  }
+
+  Set<String> keys() {
+    return Set.copyOf(keys);
+  }
+
+  /** The time by which every present node had the latest change of the keys. */
+  long changedMillis() {
+    return changedMillis;
   }
 
   void add(int count) throws Exception {
@@ -53,7 +63,7 @@ final class Dataset {
     }
     Reply remaining = new Reply.Number(keys.size());
     operator.await("the keys expire", () -> nodes.master().call("DBSIZE").equals(remaining));
-    nodes.settle();
+    settle();
   }
 
   private List<String> takeMost() {
@@ -71,6 +81,25 @@ final class Dataset {
   /** Lengthens the replication stream, and leaves the keys as they are. */
   void pad() throws Exception {
     operator.order(nodes.master(), "SET " + OTHER_KEY + " " + PADDING);
+    dropBallast();
+  }
+
+  /** Writes this much to the replication stream at once, and leaves the keys as they are. */
+  void peak(int bytes) throws Exception {
+    for (int left = bytes; left > 0; left -= PADDING.length()) {
+      operator.order(nodes.master(), "SET " + OTHER_KEY + " " + PADDING);
+    }
+    dropBallast();
+  }
+
+  /** Adds a value that does not compress, until {@link #dropBallast}. */
+  void addBallast(int bytes, RandomGenerator random) throws Exception {
+    byte[] value = new byte[bytes / 4 * 3];
+    random.nextBytes(value);
+    write("SET " + OTHER_KEY + " " + Base64.getEncoder().encodeToString(value));
+  }
+
+  void dropBallast() throws Exception {
     write("DEL " + OTHER_KEY);
   }
 
@@ -83,7 +112,12 @@ final class Dataset {
 
   private void write(String command) throws Exception {
     operator.order(nodes.master(), command);
+    settle();
+  }
+
+  private void settle() throws Exception {
     nodes.settle();
+    changedMillis = nodes.master().host.currentTimeMillis();
   }
 
   /** Requires that the master has exactly the known keys, and that its replicas equal it. */

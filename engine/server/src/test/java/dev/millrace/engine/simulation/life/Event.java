@@ -20,6 +20,12 @@ enum Event {
   ARBITER_RESTART,
   /** No running node can serve what was written before. */
   RETENTION,
+  /** A replica restarts and loads for longer than a failover takes. Its master may crash then. */
+  SLOW_LOAD,
+  /** The master is replaced, and returns to a volume with no room for two copies of its data. */
+  SMALL_VOLUME,
+  /** More is written than the default retention holds, and only then a base. */
+  PEAK,
   GROWTH,
   /** Clients delete most keys. */
   DRAIN,
@@ -29,9 +35,21 @@ enum Event {
 
   boolean needsReplica() {
     return switch (this) {
-      case FAILOVER, FAILBACK, CRASH, LONG_CRASH, EMPTY_MASTER, REPLICA_RESTART, REPLACEMENT ->
+      case FAILOVER,
+          FAILBACK,
+          CRASH,
+          LONG_CRASH,
+          EMPTY_MASTER,
+          REPLICA_RESTART,
+          REPLACEMENT,
+          SLOW_LOAD,
+          SMALL_VOLUME ->
           true;
-      case MASTER_RESTART, ARBITER_RESTART, RETENTION, GROWTH, DRAIN, EXPIRY, FLUSH -> false;
+      case MASTER_RESTART, ARBITER_RESTART, RETENTION, PEAK, GROWTH, DRAIN, EXPIRY, FLUSH -> false;
     };
+  }
+
+  boolean passesRetention() {
+    return this == RETENTION || this == LONG_CRASH || this == SMALL_VOLUME;
   }
 }

@@ -18,6 +18,11 @@ final class Life {
   /** Longer than a replica's delay before an election, and than its pause between two syncs. */
   private static final Duration AFTERMATH = Duration.ofSeconds(4);
 
+  /** Longer than any of the deployments needs for a failover. */
+  private static final Duration SLOW_LOAD = Duration.ofSeconds(12);
+
+  private static final int BALLAST_BYTES = 256 << 10;
+
   /** What a node finds when it returns. */
   enum Return {
     TO_ANOTHER_MASTER,
@@ -35,16 +40,19 @@ final class Life {
   private final Operator operator;
   private final Nodes nodes;
   private final Dataset dataset;
+  private final List<Observer> observers;
   private final Set<Enum<?>> reached = new LinkedHashSet<>();
   private Service usualMaster;
 
-  Life(World world, Deployment deployment, Plan plan, Draw draw) throws Exception {
+  Life(World world, Deployment deployment, Plan plan, Draw draw, List<Observer> observers)
+      throws Exception {
+    this.observers = observers;
     this.world = world;
     this.deployment = deployment;
     this.plan = plan;
     this.draw = draw;
     operator = new Operator(world);
-    nodes = new Nodes(world, deployment, plan);
+    nodes = new Nodes(world, deployment, plan, observers);
     dataset = new Dataset(operator, nodes);
     usualMaster = nodes.master();
   }
@@ -53,6 +61,7 @@ final class Life {
   Set<Enum<?>> play() throws Exception {
     dataset.add(draw.between(40, 80));
     world.sleep(draw.millis(200, 2000));
+    observe("the start");
     Service firstMaster = nodes.master();
     int keysBefore = dataset.size();
     Service absentee =
@@ -80,6 +89,9 @@ final class Life {
     InvariantViolation.unless(fullSyncs <= 1, "the return took %d full syncs", fullSyncs);
     if (isCovered) {
       requireResumed(absentee, fullSyncs, firstMaster);
+    }
+    for (Observer observer : observers) {
+      observer.observeEnd(view());
     }
     reached.add(fullSyncs == 0 ? Return.WITHOUT_A_FULL_SYNC : Return.WITH_A_FULL_SYNC);
     return reached;
@@ -109,6 +121,28 @@ final class Life {
   private void step(Enum<?> part, World.Task task) throws Exception {
     step(part.name(), task);
     reached.add(part);
+    observe(part.name());
+  }
+
+  private void observe(String after) throws Exception {
+    // So that the end of a second falls between two writes, and replicas have asked for the list.
+    world.sleep(draw.millis(1000, 2000));
+    try {
+      for (Observer observer : observers) {
+        observer.observe(view());
+      }
+    } catch (AssertionError failure) {
+      throw new AssertionError("after \"" + after + "\": " + failure.getMessage(), failure);
+    }
+  }
+
+  private Observer.View view() {
+    return new Observer.View(
+        nodes.master(),
+        nodes.present().stream().filter(nodes::hasAof).toList(),
+        nodes.away(),
+        dataset.keys(),
+        dataset.changedMillis());
   }
 
   private void step(String name, World.Task task) throws Exception {
@@ -157,6 +191,9 @@ final class Life {
       case REPLACEMENT -> replace(draw.of(nodes.replicas()));
       case ARBITER_RESTART -> restart(deployment.arbiters());
       case RETENTION -> passRetention();
+      case SLOW_LOAD -> loadSlowly(draw.of(nodes.replicas()));
+      case SMALL_VOLUME -> returnToSmallVolume(master);
+      case PEAK -> peak();
       case GROWTH -> dataset.add(draw.between(20, 200));
       case DRAIN -> dataset.deleteMost();
       case EXPIRY -> dataset.expireMost();
@@ -165,13 +202,17 @@ final class Life {
   }
 
   private void leave(Service node, Plan.Absence absence) throws Exception {
+    leave(node, absence, draw.oneIn(2));
+  }
+
+  private void leave(Service node, Plan.Absence absence, boolean writesStray) throws Exception {
     boolean isMaster = node == nodes.master();
     List<Route> routes = nodes.routesOf(node);
     if (absence == Plan.Absence.STOPPED) {
       nodes.stop(node);
     } else {
       routes.forEach(Route::stall);
-      if (isMaster && draw.oneIn(2)) {
+      if (isMaster && writesStray) {
         dataset.writeStray(node);
       }
       if (absence == Plan.Absence.KILLED) {
@@ -225,7 +266,103 @@ final class Life {
                 && !info.is("log_covers_replicas", "-1")
                 && info.text("log_fetch_state").matches("none|limited|off");
           });
+      requireFetched(replica);
     }
+  }
+
+  /** A new node says why it stops fetching, and does not stop short of the default retention. */
+  private void requireFetched(Service replica) throws Exception {
+    Info info = Operator.info(replica, "replication");
+    if (info.is("log_fetch_state", "limited")) {
+      String reason = info.text("log_fetch_reason");
+      long neededBytes =
+          info.offset() - info.number("log_first_byte_offset") + info.number("log_fetch_bytes");
+      boolean isWithinPeak =
+          plan.hasDefaultRetention() && neededBytes < Nodes.AUTO_RETENTION_BYTES * 7 / 4;
+      InvariantViolation.unless(
+          !reason.isEmpty() && !(isWithinPeak && reason.contains("aof-retention-size")),
+          "%s does not keep %d bytes for the absent: %s",
+          replica,
+          neededBytes,
+          reason);
+    }
+  }
+
+  /** A simulated peak is too short to postpone a rewrite, so the operator does that. */
+  private void peak() throws Exception {
+    List<Service> withAof = view().withAof();
+    for (Service node : withAof) {
+      operator.order(node, "CONFIG SET auto-aof-rewrite-percentage 0");
+    }
+    dataset.peak(Nodes.AUTO_RETENTION_BYTES * 5 / 4);
+    for (Service node : withAof) {
+      operator.order(node, "BGREWRITEAOF");
+      operator.order(node, "CONFIG SET auto-aof-rewrite-percentage 100");
+    }
+    awaitRewrites(withAof);
+  }
+
+  private void awaitRewrites(List<Service> servers) throws Exception {
+    for (Service node : servers) {
+      operator.await(
+          node + " has written its base",
+          () -> {
+            Info info = Operator.info(node, "persistence");
+            return info.is("aof_rewrite_in_progress", "0") && info.is("aof_rewrite_scheduled", "0");
+          });
+    }
+  }
+
+  private void loadSlowly(Service replica) throws Exception {
+    dataset.add(200);
+    if (nodes.hasAof(replica)) {
+      operator.order(replica, "BGREWRITEAOF");
+      awaitRewrites(List.of(replica));
+    }
+    operator.order(replica, "CONFIG SET loading-process-events-interval-bytes 1024");
+    setLoadDelay(replica, SLOW_LOAD.dividedBy(dataset.size()));
+    nodes.stop(replica);
+    nodes.leave(replica);
+    replica.start();
+    operator.await(replica + " is loading", () -> isLoadingAsReplica(replica));
+    Service master = nodes.master();
+    boolean crashes = !nodes.replicas().isEmpty() && !draw.oneIn(3);
+    if (crashes) {
+      leave(master, Plan.Absence.KILLED);
+      nodes.settle();
+    }
+    operator.await(
+        replica + " has loaded", () -> !isLoadingAsReplica(replica) && replica.isReady());
+    nodes.rejoin(replica);
+    setLoadDelay(replica, Duration.ZERO);
+    if (crashes) {
+      bringBack(master);
+    }
+  }
+
+  private void setLoadDelay(Service node, Duration perKey) throws Exception {
+    operator.order(node, "CONFIG SET key-load-delay " + perKey.toNanos() / 1000);
+    operator.order(node, "CONFIG REWRITE");
+  }
+
+  private static boolean isLoadingAsReplica(Service replica) throws Exception {
+    Info info = Operator.info(replica, "default");
+    boolean isLoading = info.is("loading", "1");
+    InvariantViolation.unless(!isLoading || !info.isMaster(), "%s loads as a master", replica);
+    return isLoading;
+  }
+
+  /** Only pings and published messages put the former master ahead, so no write is at risk. */
+  private void returnToSmallVolume(Service master) throws Exception {
+    dataset.addBallast(BALLAST_BYTES, draw.random());
+    awaitRewrites(nodes.present());
+    master.disk.fillUpTo(BALLAST_BYTES * 3 / 2);
+    leave(master, Plan.Absence.PARTITIONED, false);
+    nodes.settle();
+    bringBack(master);
+    nodes.settle();
+    master.disk.freeForeignSpace();
+    dataset.dropBallast();
   }
 
   private void handOver(Service successor) throws Exception {

@@ -1,9 +1,6 @@
 package dev.millrace.engine.simulation.life;
 
-import dev.millrace.engine.simulation.machine.Host;
-import dev.millrace.engine.simulation.machine.Service;
 import dev.millrace.engine.simulation.machine.World;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 
 /** The life of servers whose operator fails over with FAILOVER and REPLICAOF. */
@@ -11,45 +8,6 @@ import org.junit.jupiter.api.Tag;
 final class LifeByHandOverTest extends LifeSimulation {
   @Override
   protected Deployment newDeployment(World world) {
-    return new ByHand(new Operator(world));
-  }
-
-  private record ByHand(Operator operator) implements Deployment {
-    @Override
-    public List<String> directives() {
-      return List.of();
-    }
-
-    @Override
-    public void create(Service master) {}
-
-    @Override
-    public void add(Service node, Service master) throws Exception {
-      operator.attach(node, master);
-    }
-
-    @Override
-    public List<Service> arbiters() {
-      return List.of();
-    }
-
-    @Override
-    public void handOver(Service master, Service successor) throws Exception {
-      operator.order(master, "FAILOVER TO " + successor.host.address() + " " + Host.PORT);
-    }
-
-    @Override
-    public void assignRoles(Service master, List<Service> replicas) throws Exception {
-      operator.order(master, "REPLICAOF NO ONE");
-      operator.order(master, "CONFIG REWRITE");
-      for (Service replica : replicas) {
-        operator.attach(replica, master);
-      }
-    }
-
-    @Override
-    public boolean agreesOn(Service master, List<Service> replicas) {
-      return true;
-    }
+    return new ByHand(world);
   }
 }

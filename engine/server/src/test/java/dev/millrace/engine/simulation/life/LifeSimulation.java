@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** The tests that every {@link Deployment} must pass. */
 public abstract class LifeSimulation {
-  private static final int DEFAULT_SEEDS = 10;
+  private static final int DEFAULT_SEEDS = 12;
 
   /** Each part of a plan, and each kind of return, must occur in one of so many runs. */
   private static final int RAREST = 20;
@@ -23,20 +23,27 @@ public abstract class LifeSimulation {
   /** How many runs have reached each of them. */
   private final Map<Enum<?>, Integer> counts = new LinkedHashMap<>();
 
+  private boolean hasArbiters;
+
   protected abstract Deployment newDeployment(World world) throws Exception;
 
+  /** The observers of one run, besides the {@link AbsentList}. */
+  protected List<Observer> newObservers(World world, Draw draw) throws Exception {
+    return List.of();
+  }
+
   @Test
-  protected void l5_aNodeThatReturnsShouldCostNoData() {
+  protected void l5_aNodeThatReturnsShouldCostNoData() throws Exception {
     runAll(0, DEFAULT_SEEDS);
   }
 
   @Test
   @Tag("long")
-  protected void l5_aNodeThatReturnsShouldCostNoDataForMoreSeeds() {
-    runAll(DEFAULT_SEEDS, 12 * DEFAULT_SEEDS);
+  protected void l5_aNodeThatReturnsShouldCostNoDataForMoreSeeds() throws Exception {
+    runAll(DEFAULT_SEEDS, 10 * DEFAULT_SEEDS);
   }
 
-  private void runAll(long defaultFirst, int defaultCount) {
+  private void runAll(long defaultFirst, int defaultCount) throws Exception {
     Long chosen = Long.getLong("millrace.seed");
     long first = chosen == null ? defaultFirst : chosen;
     int count = Integer.getInteger("millrace.seeds", chosen == null ? defaultCount : 1);
@@ -53,11 +60,18 @@ public abstract class LifeSimulation {
       Draw draw = new Draw(new SplittableRandom(seed).split());
       Plan plan = Plan.of(seed, draw);
       try {
-        World.run(seed, world -> play(world, plan, draw));
+        List<Observer> observers = new ArrayList<>(List.of(new AbsentList()));
+        World.run(seed, world -> play(world, plan, draw, observers));
+        for (Observer observer : observers) {
+          observer.conclude();
+        }
       } catch (AssertionError failure) {
-        System.out.println(plan + "\n" + failure.getMessage());
+        System.out.println("Seed " + seed + ", " + plan + "\n" + failure.getMessage());
         failed.add(seed);
       }
+    }
+    if (!hasArbiters) {
+      counts.remove(Event.ARBITER_RESTART);
     }
     System.out.println("The counts of " + count + " runs: " + counts);
     assertThat(failed).as("failed seeds").isEmpty();
@@ -68,14 +82,13 @@ public abstract class LifeSimulation {
     }
   }
 
-  private void play(World world, Plan plan, Draw draw) throws Exception {
+  private void play(World world, Plan plan, Draw draw, List<Observer> observers) throws Exception {
     world.trace(plan.toString());
+    observers.addAll(newObservers(world, draw.split()));
     Deployment deployment = newDeployment(world);
-    new Life(world, deployment, plan, draw)
+    new Life(world, deployment, plan, draw, observers)
         .play()
         .forEach(part -> counts.merge(part, 1, Integer::sum));
-    if (deployment.arbiters().isEmpty()) {
-      counts.remove(Event.ARBITER_RESTART);
-    }
+    hasArbiters |= !deployment.arbiters().isEmpty();
   }
 }

@@ -23,11 +23,13 @@ final class Nodes {
           "databases 1",
           "enable-debug-command yes",
           "aof-segment-size 8kb",
-          "aof-retention-size 32kb",
           "auto-aof-rewrite-min-size 32kb",
           "repl-backlog-size 16kb",
           "repl-ping-replica-period 1",
           "repl-timeout 5");
+
+  /** Stands for the 1 GB of the default retention. */
+  static final int AUTO_RETENTION_BYTES = 128 << 10;
 
   private final World world;
   private final Operator operator;
@@ -37,11 +39,11 @@ final class Nodes {
   private Service master;
 
   /** Starts the deployment. */
-  Nodes(World world, Deployment deployment, Plan plan) throws Exception {
+  Nodes(World world, Deployment deployment, Plan plan, List<Observer> observers) throws Exception {
     this.world = world;
     this.deployment = deployment;
     operator = new Operator(world);
-    plan.nodes().forEach(this::install);
+    plan.nodes().forEach(persistence -> install(persistence, plan, observers));
     master = present.getFirst();
     start(master);
     deployment.create(master);
@@ -52,17 +54,26 @@ final class Nodes {
     settle();
   }
 
-  private void install(Plan.Persistence persistence) {
+  private void install(Plan.Persistence persistence, Plan plan, List<Observer> observers) {
     List<String> lines = new ArrayList<>(DIRECTIVES);
     lines.add("appendonly " + (persistence == Plan.Persistence.AOF ? "yes" : "no"));
+    lines.add("aof-retention-size " + (plan.hasDefaultRetention() ? "auto" : "32kb"));
+    if (persistence == Plan.Persistence.AOF) {
+      observers.forEach(observer -> lines.addAll(observer.directives()));
+    }
     lines.addAll(deployment.directives());
     Service node = new Service(world, "n" + (present.size() + 1), Mode.STANDALONE, lines);
+    node.host.autoRetentionBytesMin(AUTO_RETENTION_BYTES);
     directives.put(node, lines);
     present.add(node);
   }
 
   List<Service> present() {
     return List.copyOf(present);
+  }
+
+  List<Service> away() {
+    return directives.keySet().stream().filter(node -> !present.contains(node)).toList();
   }
 
   /** The master at the last {@link #settle}. */
@@ -174,7 +185,10 @@ final class Nodes {
 
   /** Whether the master lists the node as able to resume, with room for the PINGs until then. */
   boolean isShownAsCovered(Service node) throws IOException {
-    Info info = Operator.info(master, "replication");
+    return covers(Operator.info(master, "replication"), node);
+  }
+
+  static boolean covers(Info info, Service node) {
     String covered = "ip=" + Pattern.quote(node.host.address()) + ",.*,left_bytes=\\d{4,},.*";
     return LongStream.range(0, info.number("absent_replicas"))
         .anyMatch(i -> info.text("absent_replica" + i).matches(covered));

@@ -74,7 +74,22 @@ record Plan(List<Persistence> nodes, Role absentee, Absence absence, List<Event>
                   Event.FAILOVER,
                   Event.REPLACEMENT,
                   Event.FAILBACK,
-                  Event.FAILOVER)));
+                  Event.FAILOVER)),
+          new Plan(
+              List.of(AOF, AOF, AOF),
+              Role.REPLICA,
+              Absence.STOPPED,
+              List.of(Event.PEAK, Event.REPLACEMENT, Event.REPLICA_RESTART, Event.FAILOVER)),
+          new Plan(
+              List.of(RDB_FILE, RDB_FILE, AOF, AOF),
+              Role.REPLICA,
+              Absence.KILLED,
+              List.of(Event.SMALL_VOLUME, Event.SLOW_LOAD)));
+
+  /** The nodes of other plans have a small {@code aof-retention-size}. */
+  boolean hasDefaultRetention() {
+    return events.contains(Event.PEAK);
+  }
 
   static Plan of(long seed, Draw draw) {
     return seed >= 0 && seed < SCRIPTED.size()
@@ -90,8 +105,7 @@ record Plan(List<Persistence> nodes, Role absentee, Absence absence, List<Event>
     List<Event> possible =
         Stream.of(Event.values())
             .filter(event -> count > 2 || !event.needsReplica())
-            .filter(
-                event -> !keepsHistory || (event != Event.RETENTION && event != Event.LONG_CRASH))
+            .filter(event -> !keepsHistory || !event.passesRetention())
             .toList();
     Stream<Event> events = Stream.generate(() -> draw.of(possible)).limit(draw.between(4, 10));
     return new Plan(

@@ -1,5 +1,6 @@
 package dev.millrace.engine.simulation.machine;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.StreamBounds;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.config.ServerArguments;
@@ -42,6 +43,7 @@ public final class Host {
   private int connections;
   private int connectionsAtStart;
   private StreamBounds bounds = new StreamBounds(16 << 10, 256L << 20, 4096, 1 << 20);
+  private long autoRetentionBytesMin = Environment.SYSTEM.autoRetentionBytesMin();
   private @Nullable Node node;
   private @Nullable SimulatedNetwork network;
   private UnaryOperator<Plugin> plugins = plugin -> plugin;
@@ -102,6 +104,15 @@ public final class Host {
   /** Sets the replication stream's buffer sizes and limits, for servers started after this call. */
   public void bounds(StreamBounds next) {
     bounds = next;
+  }
+
+  /** Replaces the 1 GB of {@code aof-retention-size auto}. */
+  public void autoRetentionBytesMin(long bytes) {
+    autoRetentionBytesMin = bytes;
+  }
+
+  long autoRetentionBytesMin() {
+    return autoRetentionBytesMin;
   }
 
   /** Adds a listener that is called with each new server before any of its threads runs. */

@@ -195,4 +195,9 @@ final class SimulatedEnvironment implements Environment {
       }
     }
   }
+
+  @Override
+  public long autoRetentionBytesMin() {
+    return host.autoRetentionBytesMin();
+  }
 }

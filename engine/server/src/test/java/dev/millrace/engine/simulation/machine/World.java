@@ -1,6 +1,9 @@
 package dev.millrace.engine.simulation.machine;
 
 import dev.millrace.backlog.Environment;
+import dev.millrace.backlog.StreamBounds;
+import dev.millrace.engine.net.Machine;
+import dev.millrace.engine.net.ProcessMemory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -230,6 +233,12 @@ public final class World {
   /** Returns the host on which the clients created by {@link #connect} run. */
   public Host clients() {
     return clients;
+  }
+
+  /** The machine on which a tool runs as one of the {@link #clients}. */
+  public Machine newClientMachine() {
+    return new Machine(
+        newEnvironment(clients, tasks), clientSockets, ProcessMemory.SYSTEM, StreamBounds.DEFAULT);
   }
 
   public Dns dns() {
