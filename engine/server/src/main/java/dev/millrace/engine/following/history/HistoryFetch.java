@@ -203,16 +203,21 @@ public final class HistoryFetch implements Periodic {
 
   /** Writes the INFO fields of a replica. */
   public void write(InfoWriter out) {
-    if (!link.isSet()) {
-      return;
+    if (link.isSet()) {
+      Coverage coverage = coverage();
+      FetchState idle = reasonToIdle(coverage);
+      write(out, coverage, idle != null ? idle : state, last.cause());
+    } else if (config.replication.replicaof.value().isSet()) {
+      // The start is still loading the dataset.
+      Coverage.UNKNOWN.write(out, FetchState.NONE);
     }
-    Coverage coverage = coverage();
-    FetchState idle = reasonToIdle(coverage);
-    FetchState shown = idle != null ? idle : state;
+  }
+
+  private static void write(InfoWriter out, Coverage coverage, FetchState shown, String cause) {
     coverage.write(out, shown);
     String reason =
         switch (shown) {
-          case LIMITED, FAILING -> last.cause();
+          case LIMITED, FAILING -> cause;
           case NONE, FETCHING, WAITING -> coverage.obstacle();
           case OFF -> "";
         };
