@@ -140,6 +140,11 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
     return idIsOwn && earlier.isEmpty() && end == 0;
   }
 
+  /** Switches to the master's replication ID at {@code offset}. */
+  public ReplicationHistory adopt(ReplicationId mastersId, long offset) {
+    return mastersId.equals(id) ? this : adopt(ofMaster(mastersId), offset);
+  }
+
   /**
    * Switches to the master's ID at {@code offset} and merges in the master's earlier IDs. This
    * server then recognizes every replication ID that the master recognizes in a PSYNC.
@@ -244,6 +249,6 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
    * link is up, although its master's stream has not ended there.
    */
   public ReplicationHistory resumed(long end) {
-    return isIdUnused(end) ? adopt(ofMaster(psyncId(end)), end) : this;
+    return isIdUnused(end) ? adopt(psyncId(end), end) : this;
   }
 }

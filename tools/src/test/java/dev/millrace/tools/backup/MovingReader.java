@@ -51,7 +51,7 @@ final class MovingReader implements Observer {
 
   @Override
   public List<String> directives() {
-    return List.of("change-stream-key " + STREAM);
+    return List.of("change-stream-key " + STREAM, "change-stream-retention 16kb");
   }
 
   @Override

@@ -53,6 +53,7 @@ final class NightlyBackup implements Observer {
   private final List<Moment> backedUp = new ArrayList<>();
   private final List<Moment> sinceLastRun = new ArrayList<>();
   private @Nullable ReplicationId lastId;
+  private long lastRunMillis;
 
   NightlyBackup(World world, Draw draw, Path directory) {
     this.world = world;
@@ -64,7 +65,8 @@ final class NightlyBackup implements Observer {
   @Override
   public void observe(View view) throws Exception {
     long millis = view.keysSinceMillis() / 1000 * 1000 + 999;
-    if (lastId != null && millis < now()) {
+    // A run knows nothing of the rest of its own second, unless the next run resumes.
+    if (lastId != null && millis / 1000 > lastRunMillis / 1000 && millis < now()) {
       sinceLastRun.add(new Moment(millis, view.keys(), false));
     }
     if (lastId == null || draw.oneIn(3)) {
@@ -125,6 +127,7 @@ final class NightlyBackup implements Observer {
       sinceLastRun.forEach(each -> backedUp.add(new Moment(each.millis(), each.keys(), isExact)));
       sinceLastRun.clear();
       lastId = id;
+      lastRunMillis = now();
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.millrace.engine.changes;
 
+import dev.millrace.backlog.Environment;
 import static dev.millrace.engine.rewrite.CommandWriter.ascii;
 
 import dev.millrace.engine.command.CopyMarks;
@@ -55,7 +56,7 @@ final class SnapshotWriter implements RdbVisitor, AutoCloseable {
   private long spaceCheckedAt;
 
   SnapshotWriter(
-      FileChannel channel,
+      Environment environment, FileChannel channel,
       LongSupplier freeBytes,
       CommandLookup commands,
       EncodingLimits encodings) {
@@ -64,7 +65,7 @@ final class SnapshotWriter implements RdbVisitor, AutoCloseable {
         new DataOutputStream(
             new BufferedOutputStream(Channels.newOutputStream(channel), BUFFER_BYTES));
     out = new CommandWriter(commands, batch, this::write);
-    transit = new Transit(encodings);
+    transit = new Transit(environment, encodings);
     parts = new ValueParts(out, transit.types());
   }
 

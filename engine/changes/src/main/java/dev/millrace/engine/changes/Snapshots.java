@@ -193,6 +193,7 @@ final class Snapshots implements AutoCloseable {
                 server.config().persistence.rdbchecksum.value());
         SnapshotWriter writer =
             new SnapshotWriter(
+ environment,
                 file, this::freeBytes, server.commands().lookup(), server.config().encodings)) {
       reader.read(writer);
       writer.finish();

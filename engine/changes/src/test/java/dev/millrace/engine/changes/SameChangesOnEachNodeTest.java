@@ -97,10 +97,12 @@ class SameChangesOnEachNodeTest {
     write(master, replica);
     replica.client().text("REPLICAOF", "NO", "ONE");
     write(replica);
+    write(master);
     replica.follow(master);
     write(master, replica);
 
-    assertThat(ids(replica)).hasSize(2).isEqualTo(ids(master));
+    assertThat(replica.log()).contains("rolling back");
+    assertThat(ids(replica)).hasSize(3).isEqualTo(ids(master));
   }
 
   @Test

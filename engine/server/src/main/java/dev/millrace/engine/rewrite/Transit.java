@@ -1,5 +1,6 @@
 package dev.millrace.engine.rewrite;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.ExpiryMode;
 import dev.millrace.engine.keyspace.Keyspace;
@@ -22,14 +23,23 @@ import java.util.SplittableRandom;
  * <p>Owned by: the thread that reads the RDB.
  */
 public final class Transit implements AutoCloseable {
-  private final SlabAllocator memory = new SlabAllocator();
-  private final Keyspace keyspace =
-      new Keyspace(memory, KeyspaceClock.of(System::currentTimeMillis), new SplittableRandom(), 1);
+  private final SlabAllocator memory;
+  private final Keyspace keyspace;
   private final ValueTypes types;
-  private final StoredTypes stored = new StoredTypes(keyspace);
-  private final Database database = keyspace.database(0);
+  private final StoredTypes stored;
+  private final Database database;
 
   public Transit(EncodingLimits encodings) {
+    this(Environment.SYSTEM, encodings);
+  }
+
+  public Transit(Environment environment, EncodingLimits encodings) {
+    memory = new SlabAllocator(environment);
+    keyspace =
+        new Keyspace(
+            memory, KeyspaceClock.of(environment::currentTimeMillis), environment.newRandom(), 1);
+    stored = new StoredTypes(keyspace);
+    database = keyspace.database(0);
     types = new ValueTypes(memory, encodings, keyspace);
     // Disable expiry in this scratch keyspace. The server that wrote the RDB decides what expires.
     keyspace.expiryMode(ExpiryMode.IGNORE);

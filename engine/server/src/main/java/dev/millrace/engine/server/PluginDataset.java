@@ -1,5 +1,6 @@
 package dev.millrace.engine.server;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandHandler;
@@ -26,8 +27,8 @@ final class PluginDataset implements OwnDataset {
   private final RequestBuffer buffer = new RequestBuffer();
   private final Request request = new Request();
 
-  PluginDataset(Config config) {
-    past = new PastDataset(config, Plugins.load(), EvictionPolicy.NOEVICTION);
+  PluginDataset(Environment environment, Config config) {
+    past = new PastDataset(environment, config, Plugins.load(), EvictionPolicy.NOEVICTION);
   }
 
   @Override

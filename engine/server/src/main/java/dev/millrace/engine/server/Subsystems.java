@@ -108,7 +108,7 @@ record Subsystems(
         storage.replyGate(),
         core.clock(),
         core.statistics()::progress,
-        () -> new PluginDataset(config));
+        () -> new PluginDataset(machine.environment(), config));
   }
 
   /** Removes a disconnected client's state from all subsystems. */

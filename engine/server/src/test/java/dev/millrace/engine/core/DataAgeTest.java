@@ -143,7 +143,7 @@ class DataAgeTest {
     nowMillis += HOUR;
     catchUpTo(100);
 
-    history = history.adopt(ReplicationHistory.ofMaster(SUCCESSOR), 100);
+    history = history.adopt(SUCCESSOR, 100);
     receive(100);
 
     assertThat(age.millis()).isEqualTo(HOUR + 1000);

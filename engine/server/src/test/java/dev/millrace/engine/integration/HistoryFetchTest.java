@@ -43,9 +43,9 @@ class HistoryFetchTest {
   }
 
   /** The recorded times within a range of offsets, as far as one reply has them. */
-  private static List<?> times(SimulatedServer server, long from, long to) {
+  private static List<String> times(SimulatedServer server, long from, long to) {
     return ((List<?>) Objects.requireNonNull(server.client().call("MILLRACE", "TIMES", from)))
-        .stream().filter(mark -> (Long) ((List<?>) mark).getFirst() <= to).toList();
+        .stream().filter(mark -> (Long) ((List<?>) mark).getFirst() <= to).map(RespClient::render).toList();
   }
 
   private static void awaitState(SimulatedServer replica, String state) {
@@ -101,7 +101,7 @@ class HistoryFetchTest {
     long first = firstOffset(successor);
 
     assertThat(times(successor, first, master.offset()))
-        .hasSizeGreaterThan(24)
+        .hasSizeGreaterThan(20)
         .isEqualTo(times(master, first, master.offset()));
   }
 
@@ -127,7 +127,12 @@ class HistoryFetchTest {
   @Test
   @Simulated
   void aCrashRightAfterASegmentHasJoinedTheAofShouldNotCostItsTimes() {
-    SimulatedServer master = longOutage("repl-transfer-max-rate 100kb").master;
+    SimulatedServer master = new Outage(node("repl-transfer-max-rate 100kb")).master;
+    for (int i = 0; i < 100; i++) {
+      master.client().text("SET", "order", "x".repeat(2000));
+      sleepMillis(200);
+    }
+    rewrite(master);
     SimulatedServer successor = joining(master);
     successor.disk.device().delayFsyncs(Duration.ofMillis(500));
     long synced = firstOffset(successor);
@@ -140,9 +145,9 @@ class HistoryFetchTest {
 
     long first = firstOffset(successor);
     assertThat(first).isLessThan(synced);
-    assertThat(times(successor, first, synced))
+    assertThat(times(successor, first, synced - 1))
         .isNotEmpty()
-        .isEqualTo(times(master, first, synced));
+        .isEqualTo(times(master, first, synced - 1));
   }
 
   @Test

@@ -221,8 +221,7 @@ class AofLifeCycleStatesTest {
   void l5_aNewAofShouldRecordAReplicationIdThatChangedDuringItsCreation() throws IOException {
     Change change = store.start(Purpose.REPLICAS);
     ReplicationHistory promoted =
-        StreamOnDisk.HISTORY.adopt(
-            ReplicationHistory.ofMaster(ReplicationId.random(new SplittableRandom(2))), 0);
+        StreamOnDisk.HISTORY.adopt(ReplicationId.random(new SplittableRandom(2)), 0);
     store.lifeCycle.historyChanged(promoted);
     store.awaitDrained();
     store.complete(change, () -> store.inMemory(change.offset()));

@@ -46,7 +46,7 @@ public final class Insight {
    * Creates an empty dataset that supports all commands but has no AOF, recovery or replication.
    */
   public static OwnDataset newDataset() {
-    return new PluginDataset(new Config());
+    return new PluginDataset(Environment.SYSTEM, new Config());
   }
 
   /** Selects the current database of a dataset created by {@link #newDataset}. */

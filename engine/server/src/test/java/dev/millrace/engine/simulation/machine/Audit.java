@@ -31,6 +31,8 @@ final class Audit {
           ".*\\.conf\\.lock",
           ".*/ledger/g-\\d+/records",
           ".*/temp-partial-.*",
+          // The change stream keeps its snapshot for ten minutes.
+          ".*/temp-change-stream-.*",
           SEGMENT);
 
   private final World world;
