@@ -60,8 +60,7 @@ class ReplicationHistoryTest {
     ReplicationHistory recovered = ReplicationHistory.startingWith(A).fork(B, 10);
     assertThat(recovered.fork(C, 10)).isEqualTo(own(C, new Earlier(A, 10), new Earlier(B, 10)));
     assertThat(recovered.fork(C, 11)).isEqualTo(own(C, new Earlier(B, 11), new Earlier(A, 10)));
-    ReplicationHistory masters =
-        ReplicationHistory.ofMaster(A).adopt(B, 10);
+    ReplicationHistory masters = ReplicationHistory.ofMaster(A).adopt(B, 10);
     assertThat(masters.fork(C, 10)).isEqualTo(own(C, new Earlier(A, 10), new Earlier(B, 10)));
     assertThat(ReplicationHistory.ofMaster(A).fork(B, 0)).isEqualTo(own(B, new Earlier(A, 0)));
   }
@@ -98,10 +97,8 @@ class ReplicationHistoryTest {
     ReplicationHistory own = ReplicationHistory.startingWith(A).fork(B, 10);
     assertThat(own.psyncId(10)).isEqualTo(A);
     assertThat(own.psyncId(11)).isEqualTo(B);
-    assertThat(own.adopt(C, 10).earlier())
-        .containsExactly(new Earlier(A, 10), new Earlier(B, 10));
-    assertThat(own.adopt(C, 11).earlier())
-        .containsExactly(new Earlier(B, 11), new Earlier(A, 10));
+    assertThat(own.adopt(C, 10).earlier()).containsExactly(new Earlier(A, 10), new Earlier(B, 10));
+    assertThat(own.adopt(C, 11).earlier()).containsExactly(new Earlier(B, 11), new Earlier(A, 10));
     // Once a replica adopts its master's replication ID, it sends that ID in PSYNC, even if no
     // write has arrived since. The master may no longer recognize the older IDs.
     assertThat(own.adopt(C, 11).psyncId(11)).isEqualTo(C);
@@ -111,8 +108,7 @@ class ReplicationHistoryTest {
   @Test
   void shouldSwitchBackToAnOldReplicationIdIfTheMasterUsesIt() {
     ReplicationHistory own = ReplicationHistory.startingWith(A).fork(B, 10);
-    assertThat(own.adopt(A, 10))
-.isEqualTo(ReplicationHistory.ofMaster(A));
+    assertThat(own.adopt(A, 10)).isEqualTo(ReplicationHistory.ofMaster(A));
     assertThat(own.adopt(B, 10)).isSameAs(own);
   }
 
@@ -127,11 +123,9 @@ class ReplicationHistoryTest {
 
   @Test
   void aMasterThatRevealsOnlyItsIdShouldNotMakeAReplicaForgetEarlierOnes() {
-    ReplicationHistory replicas =
-        ReplicationHistory.ofMaster(A).adopt(B, 10);
+    ReplicationHistory replicas = ReplicationHistory.ofMaster(A).adopt(B, 10);
     assertThat(replicas.adopt(ReplicationHistory.ofMaster(B), 10)).isEqualTo(replicas);
-    assertThat(replicas.fork(C, 10).adopt(B, 10).writerAt(9))
-        .isEqualTo(A);
+    assertThat(replicas.fork(C, 10).adopt(B, 10).writerAt(9)).isEqualTo(A);
   }
 
   @Test

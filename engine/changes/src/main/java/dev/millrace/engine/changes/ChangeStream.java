@@ -1,6 +1,7 @@
 package dev.millrace.engine.changes;
 
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.backlog.DivergencePoint;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.changes.Snapshots.NotReadyException;
 import dev.millrace.engine.keyspace.Database;
@@ -154,7 +155,24 @@ final class ChangeStream implements AutoCloseable {
    * from a master.
    */
   void restore(StreamState state) throws IOException {
-    long valid = Math.min(validUpTo(state.history()), log.writtenOffset());
+    restoreOwn(state, Math.min(validUpTo(state.history()), log.writtenOffset()));
+  }
+
+  /** Takes over the consumer groups after the AOF or the replication history has changed. */
+  void succeed(ChangeStream former) throws IOException {
+    StreamState state = former.state();
+    // A replica drops an ID of its own when it continues its master's stream.
+    DivergencePoint shared =
+        DivergencePoint.of(
+            former.tags.history(), Long.MAX_VALUE, tags.history(), log.writtenOffset());
+    if (validUpTo(state.history()) < 0 && shared != null && shared.offset() >= log.held().start()) {
+      restoreOwn(state, shared.offset());
+    } else {
+      restore(state);
+    }
+  }
+
+  private void restoreOwn(StreamState state, long valid) throws IOException {
     restore(state, valid);
     if (valid >= 0) {
       snapshots.origin(state.origin());

@@ -254,7 +254,7 @@ final class Reader implements AutoCloseable {
       if (before == null) {
         file.load(opened);
       } else {
-        opened.restore(before.state());
+        opened.succeed(before);
       }
     } catch (IOException e) {
       opened.close();

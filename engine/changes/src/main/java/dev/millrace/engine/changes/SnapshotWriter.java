@@ -1,8 +1,8 @@
 package dev.millrace.engine.changes;
 
-import dev.millrace.backlog.Environment;
 import static dev.millrace.engine.rewrite.CommandWriter.ascii;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.command.CopyMarks;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.protocol.CommandLookup;
@@ -56,7 +56,8 @@ final class SnapshotWriter implements RdbVisitor, AutoCloseable {
   private long spaceCheckedAt;
 
   SnapshotWriter(
-      Environment environment, FileChannel channel,
+      Environment environment,
+      FileChannel channel,
       LongSupplier freeBytes,
       CommandLookup commands,
       EncodingLimits encodings) {

@@ -193,8 +193,11 @@ final class Snapshots implements AutoCloseable {
                 server.config().persistence.rdbchecksum.value());
         SnapshotWriter writer =
             new SnapshotWriter(
- environment,
-                file, this::freeBytes, server.commands().lookup(), server.config().encodings)) {
+                environment,
+                file,
+                this::freeBytes,
+                server.commands().lookup(),
+                server.config().encodings)) {
       reader.read(writer);
       writer.finish();
       return writer.copies();

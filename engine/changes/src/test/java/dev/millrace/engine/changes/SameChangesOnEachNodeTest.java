@@ -62,6 +62,24 @@ class SameChangesOnEachNodeTest {
 
   @Test
   @Simulated
+  void aReplicaThatHasCrashedShouldKeepItsGroupsWhenItsLinkComesUp() {
+    SimulatedServer master = node();
+    SimulatedServer replica = replicaOf(master);
+    write(master, replica);
+    master.client().text("XGROUP", "CREATE", "changes", "mailers", "$");
+    write(master, replica);
+    replica.kill();
+    master.routeTo(replica).stall();
+    replica.restart(master.replicaOf());
+    sleepMillis(2000);
+    master.routeTo(replica).resume();
+    write(master, replica);
+
+    assertThat(replica.log()).doesNotContain("restart from the beginning");
+  }
+
+  @Test
+  @Simulated
   void aReplicaThatLagsAfterACrashShouldNotReportADivergence() {
     SimulatedServer master = node();
     SimulatedServer replica = replicaOf(master);

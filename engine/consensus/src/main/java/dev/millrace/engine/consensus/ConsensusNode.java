@@ -160,7 +160,7 @@ final class ConsensusNode
       return;
     }
     if (lastGroup != null && lastGroup.id().equals(group.id())) {
-      group.roster().forgottenSince(lastGroup.roster()).forEach(server.replication()::forgetNode);
+      group.forgottenSince(lastGroup).forEach(server.replication()::forgetNode);
     }
     lastGroup = group;
   }

@@ -178,7 +178,9 @@ public final class WriteTimes {
       }
       // Under the lock, because appending drops times that precede the first segment.
       addSegment.run();
-      findOldestServable(new WriteTimesFile(log.directory()), log);
+      WriteTimesFile file = new WriteTimesFile(log.directory());
+      findOldestServable(file, log);
+      findOldestRestorable(file, log);
     } finally {
       writing.unlock();
     }

@@ -14,7 +14,6 @@ import dev.millrace.engine.value.ValueLoader;
 import dev.millrace.engine.value.ValueSource;
 import dev.millrace.engine.value.ValueTypes;
 import java.io.IOException;
-import java.util.SplittableRandom;
 
 /**
  * A scratch keyspace into which one collection at a time is loaded from an RDB, before it is

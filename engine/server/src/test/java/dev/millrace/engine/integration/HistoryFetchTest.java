@@ -45,7 +45,10 @@ class HistoryFetchTest {
   /** The recorded times within a range of offsets, as far as one reply has them. */
   private static List<String> times(SimulatedServer server, long from, long to) {
     return ((List<?>) Objects.requireNonNull(server.client().call("MILLRACE", "TIMES", from)))
-        .stream().filter(mark -> (Long) ((List<?>) mark).getFirst() <= to).map(RespClient::render).toList();
+        .stream()
+            .filter(mark -> (Long) ((List<?>) mark).getFirst() <= to)
+            .map(RespClient::render)
+            .toList();
   }
 
   private static void awaitState(SimulatedServer replica, String state) {

@@ -189,6 +189,16 @@ public record Group(
     return createdBy(next, id, epoch + 1).withRoster(roster);
   }
 
+  /**
+   * The addresses of the nodes that an operator has removed since an earlier view. Views of one
+   * version can arrive in any order, so a member without a seat has yet to get it.
+   */
+  public List<String> forgottenSince(Group earlier) {
+    return roster.forgottenSince(earlier.roster).stream()
+        .filter(address -> !members.containsValue(address))
+        .toList();
+  }
+
   /** Whether the node is the leader or an in-sync replica. */
   public boolean has(String node) {
     return members.containsKey(node);

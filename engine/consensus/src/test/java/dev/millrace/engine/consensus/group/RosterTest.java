@@ -51,10 +51,18 @@ class RosterTest {
   @CsvSource({"+b +c !b, /b, b:1", "+b +c !b, +d, ''", "+b +c 90 +d, -b, ''", "+b, +c, ''"})
   void onlyAnOperatorShouldMakeANodeCountAsForgotten(String story, String step, String forgotten) {
     play(story);
-    Roster before = group().roster();
+    Group before = group();
     playSteps(step);
-    assertThat(group().roster()).isNotEqualTo(before);
-    assertThat(String.join(" ", group().roster().forgottenSince(before))).isEqualTo(forgotten);
+    assertThat(group().roster()).isNotEqualTo(before.roster());
+    assertThat(String.join(" ", group().forgottenSince(before))).isEqualTo(forgotten);
+  }
+
+  @Test
+  void aLateViewFromBeforeAMemberGotItsSeatShouldNotMakeItCountAsForgotten() {
+    play("+b");
+    Roster withoutC = group().roster();
+    playSteps("+c");
+    assertThat(group().withRoster(withoutC).forgottenSince(group())).isEmpty();
   }
 
   @Test

@@ -36,9 +36,10 @@ final class AbsentList implements Observer {
         boolean wasLost = last != null && !last.isCovered() && last.master() != master;
         InvariantViolation.unless(
             wasLost || (hasRestarted && !view.withAof().contains(master)),
-            "%s does not list %s",
+            "%s does not list %s: %s",
             master,
-            node);
+            node,
+            info.fields());
         excused.add(node);
       }
     }
