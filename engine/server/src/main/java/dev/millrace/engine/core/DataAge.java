@@ -113,6 +113,10 @@ public final class DataAge {
     received = receivedOffset;
     applied = appliedOffset;
     ReplicationId current = history.psyncId(receivedOffset);
+    if (id != null && !current.equals(history.id()) && history.covers(id, receivedOffset)) {
+      // Only a start has changed the ID. The master's may be one that has written nothing yet.
+      current = id;
+    }
     if (!current.equals(id)) {
       // The replication ID has changed. Drop the old master's offset samples at or after the
       // divergence point. Even a sample exactly at that point is unsafe: a partitioned old master

@@ -216,6 +216,21 @@ class DataAgeTest {
   }
 
   @Test
+  void theAgeShouldSurviveACrashBeforeTheMastersIdHasWrittenAnything() {
+    history = history.adopt(SUCCESSOR, 100);
+    catchUpTo(100);
+    DataAge.Saved saved = Objects.requireNonNull(age.toSave(100));
+    nowMillis += 1000;
+
+    age = newAge();
+    age.restore(saved);
+    history = history.fork(new ReplicationId("c".repeat(40)), 100);
+    receive(100);
+
+    assertThat(age.millis()).isEqualTo(1000);
+  }
+
+  @Test
   void promotionClearsTheAge() {
     catchUpTo(100);
     age.reset();
