@@ -54,8 +54,8 @@ class PluginArchitectureTest {
   static final ArchRule CHANGES =
       plugin(
           "changes",
-          "aof backlog admin command config following keyspace memory persistence protocol"
-              + " replication rewrite snapshot value");
+          "aof backlog admin command config following keyspace memory net persistence protocol"
+              + " recovery replication rewrite snapshot value");
 
   @ArchTest
   static final ArchRule CONSENSUS =
