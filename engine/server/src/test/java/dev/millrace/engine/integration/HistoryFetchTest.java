@@ -94,7 +94,7 @@ class HistoryFetchTest {
     for (int i = 0; i < 12; i++) {
       // Every other write ends a segment.
       master.client().text("SET", "order" + i, "x".repeat(10_000));
-      sleepMillis(i * 300);
+      sleepMillis(i * 300L);
       if (i == 8) {
         rewrite(master);
       }
