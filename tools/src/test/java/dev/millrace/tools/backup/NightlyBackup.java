@@ -103,14 +103,15 @@ final class NightlyBackup implements Observer {
       String[] reply = line(server).split(" ", -1);
       world.trace("the backup gets " + String.join(" ", reply));
       ReplicationId id = new ReplicationId(reply[1]);
-      boolean isFull = from == null || reply[0].equals("+FULLRESYNC");
-      long offset = isFull ? Long.parseLong(reply[2]) : from.offset();
-      TimeMark known = target.lastKnown(offset, !isFull && from.divergence() == null);
-      if (isFull) {
+      Resumption resumed = reply[0].equals("+CONTINUE") ? from : null;
+      long offset = resumed == null ? Long.parseLong(reply[2]) : resumed.offset();
+      RestorePoint divergence = resumed == null ? null : resumed.divergence();
+      TimeMark known = target.lastKnown(offset, resumed != null && divergence == null);
+      if (resumed == null) {
         byte[] dataset = read(server, Integer.parseInt(line(server).substring(1)));
         target.begin(id, offset, 0, out -> out.write(dataset));
-      } else if (from.divergence() != null) {
-        target.fork(from.divergence(), id);
+      } else if (divergence != null) {
+        target.fork(divergence, id);
       }
       try (MasterClock clock =
               new MasterClock(login, address, id, known, new SourceAge(world::trace), false);
@@ -121,7 +122,7 @@ final class NightlyBackup implements Observer {
         writer.commit(clock.takeUpTo(writer.received()));
       }
       boolean isExact =
-          !isFull
+          resumed != null
               && id.equals(lastId)
               && Operator.info(master, "persistence").is("aof_enabled", "1");
       sinceLastRun.forEach(each -> backedUp.add(new Moment(each.millis(), each.keys(), isExact)));
