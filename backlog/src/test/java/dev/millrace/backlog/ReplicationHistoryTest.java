@@ -61,7 +61,7 @@ class ReplicationHistoryTest {
     assertThat(recovered.fork(C, 10)).isEqualTo(own(C, new Earlier(A, 10), new Earlier(B, 10)));
     assertThat(recovered.fork(C, 11)).isEqualTo(own(C, new Earlier(B, 11), new Earlier(A, 10)));
     ReplicationHistory masters = ReplicationHistory.ofMaster(A).adopt(B, 10);
-    assertThat(masters.fork(C, 10)).isEqualTo(own(C, new Earlier(B, 10), new Earlier(A, 10)));
+    assertThat(masters.fork(C, 10)).isEqualTo(own(C, new Earlier(A, 10), new Earlier(B, 10)));
     assertThat(ReplicationHistory.ofMaster(A).fork(B, 0)).isEqualTo(own(B, new Earlier(A, 0)));
   }
 
@@ -108,9 +108,24 @@ class ReplicationHistoryTest {
   @Test
   void shouldSwitchBackToAnOldReplicationIdIfTheMasterUsesIt() {
     ReplicationHistory own = ReplicationHistory.startingWith(A).fork(B, 10);
-    assertThat(own.adopt(A, 10))
-        .isEqualTo(new ReplicationHistory(A, List.of(new Earlier(B, 10)), false));
+    assertThat(own.adopt(A, 10)).isEqualTo(ReplicationHistory.ofMaster(A));
     assertThat(own.adopt(B, 10)).isSameAs(own);
+  }
+
+  @Test
+  void theIdsOfACrashedReplicaShouldNotPassForTheWriterOfItsMastersStream() {
+    ReplicationHistory masters = ReplicationHistory.ofMaster(A);
+    ReplicationHistory crashedTwice = masters.fork(B, 10).fork(C, 10);
+    assertThat(crashedTwice.adopt(masters, 10)).isEqualTo(masters);
+    assertThat(crashedTwice.resumed(10)).isEqualTo(masters);
+    assertThat(crashedTwice.resumed(11)).isSameAs(crashedTwice);
+  }
+
+  @Test
+  void aMasterThatRevealsOnlyItsIdShouldNotMakeAReplicaForgetEarlierOnes() {
+    ReplicationHistory replicas = ReplicationHistory.ofMaster(A).adopt(B, 10);
+    assertThat(replicas.adopt(ReplicationHistory.ofMaster(B), 10)).isEqualTo(replicas);
+    assertThat(replicas.fork(C, 10).adopt(B, 10).writerAt(9)).isEqualTo(A);
   }
 
   @Test

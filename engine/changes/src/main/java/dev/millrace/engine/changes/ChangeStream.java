@@ -1,12 +1,12 @@
 package dev.millrace.engine.changes;
 
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.backlog.DivergencePoint;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.changes.Snapshots.NotReadyException;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
-import dev.millrace.engine.persistence.ArrivalTimes;
 import dev.millrace.engine.plugin.OwnDataset;
 import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.protocol.ReplyBuffer;
@@ -41,7 +41,7 @@ final class ChangeStream implements AutoCloseable {
   private final SegmentedLog log;
   private final HistoryTags tags;
   private final OwnDataset dataset;
-  private final ArrivalTimes times;
+  private final ChangeTimes times;
   private final Region key;
   private final byte[] name;
   private final long hash;
@@ -56,9 +56,7 @@ final class ChangeStream implements AutoCloseable {
     this.log = log;
     this.name = name;
     tags = new HistoryTags(log.history());
-    times =
-        ArrivalTimes.of(
-            log.ledgerEvents().times(), log.writtenOffset(), System.currentTimeMillis());
+    times = new ChangeTimes(log, server.machine().environment());
     dataset = server.datasets().get();
     key = new Region(name.length);
     Memory.put(key.address(), name, 0, name.length);
@@ -115,13 +113,9 @@ final class ChangeStream implements AutoCloseable {
     return layout.readTo();
   }
 
-  /**
-   * Records that the AOF has reached its current offset by now. The {@code time} field of a change
-   * stream entry comes from these samples. That time can thus be later than the actual write, but
-   * never earlier.
-   */
+  /** See {@link ChangeTimes#record}. */
   void recordTime() {
-    times.add(log.writtenOffset(), System.currentTimeMillis());
+    times.record();
   }
 
   StreamState state() {
@@ -161,7 +155,24 @@ final class ChangeStream implements AutoCloseable {
    * from a master.
    */
   void restore(StreamState state) throws IOException {
-    long valid = Math.min(validUpTo(state.history()), log.writtenOffset());
+    restoreOwn(state, Math.min(validUpTo(state.history()), log.writtenOffset()));
+  }
+
+  /** Takes over the consumer groups after the AOF or the replication history has changed. */
+  void succeed(ChangeStream former) throws IOException {
+    StreamState state = former.state();
+    // A replica drops an ID of its own when it continues its master's stream.
+    DivergencePoint shared =
+        DivergencePoint.of(
+            former.tags.history(), Long.MAX_VALUE, tags.history(), log.writtenOffset());
+    if (validUpTo(state.history()) < 0 && shared != null && shared.offset() >= log.held().start()) {
+      restoreOwn(state, shared.offset());
+    } else {
+      restore(state);
+    }
+  }
+
+  private void restoreOwn(StreamState state, long valid) throws IOException {
     restore(state, valid);
     if (valid >= 0) {
       snapshots.origin(state.origin());

@@ -2,6 +2,7 @@ package dev.millrace.engine.changes;
 
 import static dev.millrace.engine.rewrite.CommandWriter.ascii;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.command.CopyMarks;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.protocol.CommandLookup;
@@ -22,8 +23,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
-import java.nio.file.FileStore;
 import java.util.BitSet;
+import java.util.function.LongSupplier;
 
 /**
  * Converts a base RDB into a {@link Snapshot} file, which holds the commands that create each key.
@@ -42,7 +43,7 @@ final class SnapshotWriter implements RdbVisitor, AutoCloseable {
   private static final byte[] REPLACE = ascii("REPLACE");
 
   private final DataOutputStream file;
-  private final FileStore volume;
+  private final LongSupplier freeBytes;
   private final RequestBuffer batch = new RequestBuffer();
   private final Request request = new Request();
   private final DumpPayload payload = new DumpPayload();
@@ -55,13 +56,17 @@ final class SnapshotWriter implements RdbVisitor, AutoCloseable {
   private long spaceCheckedAt;
 
   SnapshotWriter(
-      FileChannel channel, FileStore volume, CommandLookup commands, EncodingLimits encodings) {
-    this.volume = volume;
+      Environment environment,
+      FileChannel channel,
+      LongSupplier freeBytes,
+      CommandLookup commands,
+      EncodingLimits encodings) {
+    this.freeBytes = freeBytes;
     file =
         new DataOutputStream(
             new BufferedOutputStream(Channels.newOutputStream(channel), BUFFER_BYTES));
     out = new CommandWriter(commands, batch, this::write);
-    transit = new Transit(encodings);
+    transit = new Transit(environment, encodings);
     parts = new ValueParts(out, transit.types());
   }
 
@@ -141,7 +146,7 @@ final class SnapshotWriter implements RdbVisitor, AutoCloseable {
       }
       if (position - spaceCheckedAt >= SPACE_CHECK_BYTES) {
         spaceCheckedAt = position;
-        if (volume.getUsableSpace() < position) {
+        if (freeBytes.getAsLong() < position) {
           throw new IOException("it needs more than half of the volume's free space");
         }
       }
