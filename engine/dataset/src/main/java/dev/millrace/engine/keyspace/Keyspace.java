@@ -21,8 +21,6 @@ public final class Keyspace implements AutoCloseable {
   /** The exclusive upper bound for value type numbers. */
   public static final int TYPES = EntryStore.TYPES;
 
-  private static final int BUCKETS_PER_REHASH = 64;
-
   private final SlabAllocator memory;
   private final KeyHashing hashing;
   private final EntryKeys keys;
@@ -37,6 +35,7 @@ public final class Keyspace implements AutoCloseable {
   private final ActiveExpiry activeExpiry;
   private final Eviction eviction;
   private final ActiveDefrag defrag;
+  private final ActiveRehash rehash;
   private boolean hasLocalWrites;
   private volatile SourceFacts sourceFacts = SourceFacts.NONE;
   private String slotRecord = "";
@@ -51,7 +50,6 @@ public final class Keyspace implements AutoCloseable {
   private KeyListener addedListener = (database, keyAddress, keyLength) -> {};
   private KeyListener missedListener = (database, keyAddress, keyLength) -> {};
   private @Nullable SnapshotWalk walk;
-  private int nextRehashed;
 
   /** Creates an empty keyspace without cluster hash slots. */
   public Keyspace(
@@ -98,6 +96,7 @@ public final class Keyspace implements AutoCloseable {
           bySlots && i == 0 ? SlotTables.create(store, keys) : new EntryTables(store, keys);
       this.databases[i] = new Database(this, i, tables);
     }
+    this.rehash = new ActiveRehash(this.databases, clock);
     this.slots = bySlots ? new Slots(this) : null;
   }
 
@@ -434,21 +433,7 @@ public final class Keyspace implements AutoCloseable {
    * @return whether more can be rehashed now
    */
   public boolean rehashSlice(long budgetNanos) {
-    if (walk != null) {
-      return false;
-    }
-    long start = clock.nanos();
-    for (int idle = 0; idle < databases.length; ) {
-      if (!databases[nextRehashed].tables().rehashStep(BUCKETS_PER_REHASH)) {
-        nextRehashed = (nextRehashed + 1) % databases.length;
-        idle++;
-      } else if (clock.nanos() - start >= budgetNanos) {
-        return true;
-      } else {
-        idle = 0;
-      }
-    }
-    return false;
+    return walk == null && rehash.slice(budgetNanos);
   }
 
   /**

@@ -104,8 +104,11 @@ final class Sender {
         new Extensions(true, settings.profile(), known.self().shardId(), known.nodes.forgotten());
     if (known.stored.isKept()) {
       SlotRecord record = known.announcement().record();
-      boolean isTold = record != null && peer != null && peer.keeping == Node.Keeping.RECORD;
-      extensions = extensions.withSlotRecord(isTold ? record.toldTo(peer).text() : "");
+      String told =
+          record != null && peer != null && peer.keeping == Node.Keeping.RECORD
+              ? record.toldTo(peer).text()
+              : "";
+      extensions = extensions.withSlotRecord(told);
     }
     Body body = new Body.Nodes(gossip.select(peer), extensions.limitedTo(dialect));
     send(link, type, encode(type, body, false, address));

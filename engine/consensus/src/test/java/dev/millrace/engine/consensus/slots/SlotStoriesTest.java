@@ -97,7 +97,10 @@ class SlotStoriesTest {
       story.settle();
       assertThat(story.cluster.ownerOf(story.slot)).isEqualTo(story.target);
       story.clients.change(story.slot);
-      assertThat(story.mover.migrate(story.slot, story.target, story.source)).isTrue();
+      assertThat(
+              story.mover.migrate(
+                  story.slot, /* source= */ story.target, /* target= */ story.source))
+          .isTrue();
     });
   }
 
@@ -242,8 +245,13 @@ class SlotStoriesTest {
       // The source deletes nothing until the target's follower has heard of the move.
       story.faults.begin(Cut.FOLLOWERS_FROM_BUS, story.target, Duration.ofSeconds(8));
       assertThat(story.mover.importSlots(range, story.target)).isTrue();
-      assertThat(story.mover.open(story.slot, story.target, story.source)).isTrue();
-      assertThat(story.mover.moveKeys(story.slot, story.target, story.source, 2)).isTrue();
+      assertThat(
+              story.mover.open(story.slot, /* source= */ story.target, /* target= */ story.source))
+          .isTrue();
+      assertThat(
+              story.mover.moveKeys(
+                  story.slot, /* source= */ story.target, /* target= */ story.source, 2))
+          .isTrue();
       story.faults.strike(Blow.KILL_LEADER, story.source, OUTAGE);
       story.world.sleep(Duration.ofSeconds(8));
     });
