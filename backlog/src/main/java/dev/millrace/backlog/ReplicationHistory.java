@@ -195,8 +195,11 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
 
   /** As {@link #adopt}, for a master that has reported its earlier IDs. */
   public ReplicationHistory adoptReported(ReplicationHistory masters, long offset) {
-    return merge(
-        masters, offset, masters.earlier.stream().noneMatch(each -> each.validUpTo() == offset));
+    // A list that lacks the ID with which this server resumed is not complete.
+    boolean writerContinues =
+        masters.validUpTo(psyncId(offset)) >= 0
+            && masters.earlier.stream().noneMatch(each -> each.validUpTo() == offset);
+    return merge(masters, offset, writerContinues);
   }
 
   /**
@@ -224,11 +227,15 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
    * does not have. The replication ID at the divergence point becomes the current ID. It counts as
    * the master's ID, so this server may not add its own writes under it.
    *
-   * <p>The IDs of the discarded writes stay in the history, because replicas may still use them.
-   * Those IDs are now valid only up to the divergence point.
+   * <p>The IDs of the discarded writes are now valid only up to the divergence point. They are
+   * dropped if they would pass for the writer of the bytes before it.
    */
   public ReplicationHistory rolledBackTo(DivergencePoint fork) {
-    return new ReplicationHistory(fork.id(), earlierAfterSwitch(fork.offset(), fork.id()), false);
+    List<Earlier> kept = earlierAfterSwitch(fork.offset(), fork.id());
+    if (fork.id().equals(writerAt(fork.offset() - 1))) {
+      kept.removeIf(each -> each.validUpTo() == fork.offset());
+    }
+    return new ReplicationHistory(fork.id(), kept, false);
   }
 
   /**

@@ -66,7 +66,7 @@ class DivergencePointTest {
     assertThat(rolledBack.id()).isEqualTo(A);
     assertThat(rolledBack.idIsOwn()).isFalse();
     assertThat(rolledBack.psyncId(100)).isEqualTo(A);
-    assertThat(rolledBack.validUpTo(C)).isEqualTo(100);
+    assertThat(rolledBack.writerAt(99)).isEqualTo(A);
     assertThat(rolledBack.validUpTo(D)).isEqualTo(40);
     assertThat(own(A, new Earlier(D, 40)).rolledBackTo(new DivergencePoint(A, 30)))
         .isEqualTo(new ReplicationHistory(A, List.of(new Earlier(D, 30)), false));
@@ -105,7 +105,9 @@ class DivergencePointTest {
         history = new ReplicationHistory(masterHistory.id(), masterHistory.earlier(), false);
         return;
       }
-      history = history.rolledBackTo(fork).adoptReported(master.history, fork.offset());
+      history = history.rolledBackTo(fork);
+      // Without bytes, the master has failed between the rollback and the PSYNC.
+      history = bytes == 0 ? history : history.adoptReported(master.history, fork.offset());
       int from = (int) fork.offset();
       int to = (int) Math.min(master.end(), fork.offset() + bytes);
       keep(to);

@@ -122,6 +122,12 @@ class ReplicationHistoryTest {
   }
 
   @Test
+  void aMasterThatReportsOnlyItsLastIdsShouldNotMakeAReplicaForgetItsOwn() {
+    ReplicationHistory inInfo = ReplicationHistory.ofMaster(B).adopt(C, 30);
+    assertThat(ReplicationHistory.ofMaster(A).adoptReported(inInfo, 10).writerAt(9)).isEqualTo(A);
+  }
+
+  @Test
   void aMasterThatRevealsOnlyItsIdShouldNotMakeAReplicaForgetEarlierOnes() {
     ReplicationHistory replicas = ReplicationHistory.ofMaster(A).adopt(B, 10);
     assertThat(replicas.adopt(ReplicationHistory.ofMaster(B), 10)).isEqualTo(replicas);

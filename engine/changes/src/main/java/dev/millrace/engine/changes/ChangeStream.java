@@ -123,7 +123,9 @@ final class ChangeStream implements AutoCloseable {
     byte[] reply = bytes(dataset.execute(2, List.of(StreamArguments.bytes("DUMP"), name)));
     int begin = StreamArguments.text(reply).indexOf('\n') + 1;
     byte[] dump = Arrays.copyOfRange(reply, begin, reply.length - 2);
-    return new StreamState(tags.history().id().toString(), snapshots.origin(), quiet.all(), dump);
+    // Not an unused ID of this server's own, which a replica drops once its link is up.
+    String history = tags.history().psyncId(log.writtenOffset()).toString();
+    return new StreamState(history, snapshots.origin(), quiet.all(), dump);
   }
 
   /**

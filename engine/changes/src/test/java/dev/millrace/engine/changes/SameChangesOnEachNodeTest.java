@@ -95,6 +95,27 @@ class SameChangesOnEachNodeTest {
 
   @Test
   @Simulated
+  void aReplicaThatCrashesJustAfterItHasResumedShouldKeepTheGroups() {
+    SimulatedServer master = node();
+    SimulatedServer replica = replicaOf(master);
+    master.client().text("XGROUP", "CREATE", "changes", "group", "$");
+    write(master, replica);
+    master.client().call("XREADGROUP", "GROUP", "group", "c", "NOACK", "STREAMS", "changes", ">");
+    write(master, replica);
+    for (int millis = 0; millis < 100; millis += 10) {
+      replica.kill();
+      master.routeTo(replica).stall();
+      replica.restart(master.replicaOf());
+      assertThat(replica.client().text("XINFO", "GROUPS", "changes"))
+          .contains(ids(master).getFirst());
+      master.routeTo(replica).resume();
+      replica.awaitLink();
+      sleepMillis(millis);
+    }
+  }
+
+  @Test
+  @Simulated
   void aFailbackWithoutAWriteShouldChangeNoId() {
     SimulatedServer master = node();
     SimulatedServer replica = replicaOf(master);
