@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.consensus.slots.Faults.Blow;
 import dev.millrace.engine.consensus.slots.Faults.Cut;
+import dev.millrace.engine.simulation.machine.Route;
 import dev.millrace.engine.simulation.machine.Service;
 import dev.millrace.engine.simulation.machine.World;
 import java.time.Duration;
@@ -60,6 +61,29 @@ class SlotStoriesTest {
       story.clients.tryToOverwrite(story.slot, story.source.leader());
       story.world.sleep(Duration.ofMillis(100));
       story.faults.strike(Blow.KILL_LEADER, story.source, OUTAGE);
+    });
+  }
+
+  @Test
+  void aMigrateThatEndsOnAFollowerShouldSayThatItHasCopiedItsKeys() {
+    play(story -> {
+      story.open();
+      Service leader = story.source.leader();
+      story.cluster.require(leader, "CONFIG SET consensus-follower-reads yes");
+      Route toTarget = story.world.route(leader.host, story.target.leader().host);
+      toTarget.stall();
+      String command = "MIGRATE " + story.target.leader().host.address() + " 6379 {b}0 0 9000";
+      StringBuilder reply = new StringBuilder();
+      var _ = story.world.spawn("MIGRATE", () -> reply.append(leader.call(command.split(" ", -1))));
+      story.world.sleep(Duration.ofMillis(100));
+      var _ =
+          story.world.spawn(
+              "takeover", () -> story.faults.strike(Blow.HAND_OVER, story.source, OUTAGE));
+      story.world.sleep(Duration.ofMillis(100));
+      toTarget.resume();
+      story.world.sleep(OUTAGE);
+
+      assertThat(reply).contains("copied but not deleted");
     });
   }
 

@@ -301,6 +301,10 @@ public final class MigrateCommand implements CommandGroup {
     running
         .caller()
         .end(client -> {
+          if (clients.demotions() != running.demotions()) {
+            // A follower would replace the reply by a refusal, as if no key had been sent.
+            client.sawData(false);
+          }
           if (error == null) {
             client.reply().ok();
           } else {
