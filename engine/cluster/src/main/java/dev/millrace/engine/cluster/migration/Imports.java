@@ -166,8 +166,7 @@ public final class Imports {
     }
     if (slots.stream().anyMatch(slot -> cluster.slots().importingFrom(slot) != null)) {
       // Refuse, because the import would first delete the keys that MIGRATE has already moved here.
-      throw new CommandError(
-          "ERR a slot is being imported with MIGRATE; finish that with redis-cli --cluster fix");
+      throw new CommandError("ERR a slot is being imported with MIGRATE; finish that move first");
     }
     if (slots.intersects(cluster.requests().requested())) {
       throw new CommandError("ERR an earlier move of these slots waits for the source's answer");

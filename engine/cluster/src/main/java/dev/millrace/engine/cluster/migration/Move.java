@@ -347,10 +347,16 @@ final class Move implements Runnable {
     if (!awaitCondition(nowMillis() + QUORUM_MILLIS, target::hasEpochs)) {
       throw new IOException("a majority of the masters has not replied on the cluster bus");
     }
+    boolean mustBeEmpty = connection.crashesOnLosingKeys();
     long start = nowMillis();
     long end = connection.pauseWrites(PAUSE_MILLIS);
     try {
       awaitLastWrite(end, start);
+      if (mustBeEmpty && target.hasKeys(task.slots())) {
+        throw new IOException(
+            "Redis 7.2 or later does not support an import of slots with keys, and would crash;"
+                + " use redis-cli --cluster reshard");
+      }
       long copied = target.requestAcks();
       if (!isReplicated(copied, start + CLAIM_MILLIS)) {
         throw new IOException(REPLICAS_BEHIND);

@@ -25,6 +25,10 @@ final class SourceControl implements AutoCloseable {
   private static final int TIMEOUT_SECONDS = 5;
   private static final Pattern OFFSET = Pattern.compile("(?m)^master_repl_offset:(\\d{1,18})\r?$");
 
+  /** Redis 7.2 or later. Valkey reports such a version too. */
+  private static final Pattern LATER_REDIS =
+      Pattern.compile("(?m)^redis_version:(7\\.[2-9]|[89]\\.|\\d\\d)");
+
   private final MasterConnection connection;
   private final BitSet slots;
   private Kind kind = Kind.MILLRACE;
@@ -138,6 +142,18 @@ final class SourceControl implements AutoCloseable {
    */
   boolean isFenced() {
     return kind == Kind.MILLRACE;
+  }
+
+  /**
+   * Whether the source would crash if it lost a slot with keys during its write pause. From 7.2,
+   * Redis replicates the deletion of those keys, and asserts that it is not paused.
+   */
+  boolean crashesOnLosingKeys() throws IOException {
+    if (kind != Kind.STOCK) {
+      return false;
+    }
+    String info = connection.requestText(INFO_BYTES_MAX, "INFO", "server");
+    return info != null && LATER_REDIS.matcher(info).find() && !info.contains("valkey_version:");
   }
 
   /**

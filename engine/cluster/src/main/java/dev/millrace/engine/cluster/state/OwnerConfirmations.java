@@ -23,6 +23,7 @@ final class OwnerConfirmations {
     final long configEpoch;
     final long offset;
     final Runnable then;
+    final Set<Node> asked = new HashSet<>();
     final Set<Node> informed = new HashSet<>();
 
     Check(Node owner, Runnable then) {
@@ -65,8 +66,14 @@ final class OwnerConfirmations {
   void whenConfirmed(Node owner, Runnable then) {
     Check check = new Check(owner, then);
     checks.add(check);
+    askWitnesses(check);
+  }
+
+  private void askWitnesses(Check check) {
+    Node owner = check.owner;
     for (Node node : known.nodes.all()) {
-      if (node.isKnown() && node != known.self() && node != owner && isWitness(node, owner)) {
+      boolean isOther = node.isKnown() && node != known.self() && node != owner;
+      if (isOther && isWitness(node, owner) && check.asked.add(node)) {
         echoes.await(node, () -> sender.sendUpdate(node, owner), () -> check.informed.add(node));
       }
     }
@@ -87,6 +94,8 @@ final class OwnerConfirmations {
       checks.removeAll(finished);
       finished.forEach(one -> one.then.run());
     }
+    // A node that has become the owner's replica meanwhile must be informed too.
+    checks.forEach(this::askWitnesses);
   }
 
   /** Whether a majority of the masters knows the slots' owner, counting the owner and this node. */

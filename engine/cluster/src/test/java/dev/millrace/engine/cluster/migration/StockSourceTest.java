@@ -1,0 +1,44 @@
+package dev.millrace.engine.cluster.migration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.testing.LaterPeers;
+import dev.millrace.engine.testing.LiveServer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests imports from stock masters. The key {@code b} is in slot 3300. */
+@Timeout(180)
+@Tag("server")
+@Tag("long")
+class StockSourceTest {
+  private static String importSlot(TwoMasters cluster, int slot) {
+    cluster.first.client().text("CONFIG", "SET", "repl-diskless-sync-delay", 0);
+    String id = TwoMasters.move(cluster.second, slot, slot);
+    TwoMasters.awaitState(cluster.second, id, "completed");
+    return cluster.second.client().text("CLUSTER", "MIGRATION", "STATUS", "ID", id);
+  }
+
+  @Test
+  void redisShouldGiveUpOnlySlotsWithoutKeysBecauseItWouldCrash() {
+    try (TwoMasters cluster = new TwoMasters(LaterPeers.REDIS_8::start, LiveServer::startLean)) {
+      cluster.run("SET", "b", "kept");
+
+      assertThat(importSlot(cluster, 3300)).contains("state, failed", "--cluster reshard");
+      assertThat(importSlot(cluster, 0)).contains("state, completed");
+      assertThat(cluster.first.client().text("GET", "b")).isEqualTo("kept");
+    }
+  }
+
+  @Test
+  void valkeyShouldGiveUpASlotWithKeys() {
+    try (TwoMasters cluster = new TwoMasters(LaterPeers.VALKEY_9::start, LiveServer::startLean)) {
+      cluster.run("SET", "b", "moved");
+
+      assertThat(importSlot(cluster, 3300)).contains("state, completed");
+      assertThat(cluster.second.client().text("GET", "b")).isEqualTo("moved");
+      assertThat(cluster.first.client().text("PING")).isEqualTo("PONG");
+    }
+  }
+}
