@@ -142,7 +142,7 @@ public final class Cluster {
     collision.advance();
     confirmations.advance();
     handoffs.tick();
-    peerRecords.followLeaders();
+    peerRecords.tick();
     requests.tick();
     keeper.changed();
     probes.next();

@@ -50,7 +50,6 @@ final class PeerRecords {
         || known.sharesGroupWith(from)) {
       return;
     }
-    releases.onClaim(leader, header);
     if (record != null) {
       List<SlotMove> ours =
           record.moves().stream()
@@ -81,8 +80,23 @@ final class PeerRecords {
     }
   }
 
+  /** Called ten times a second, so that one commit forgets all releases of that time. */
+  void tick() {
+    followLeaders();
+    LeaderState leader = known.leader;
+    if (leader == null || !known.self().isMaster() || !known.stored.store().isWritable()) {
+      return;
+    }
+    for (Node node : known.nodes.all()) {
+      Announcement claim = node.lastClaim;
+      if (claim != null && !known.sharesGroupWith(node)) {
+        releases.onClaim(leader, claim);
+      }
+    }
+  }
+
   /** Points the open slots and the requests at the successors of the masters that they name. */
-  void followLeaders() {
+  private void followLeaders() {
     LeaderState leader = known.leader;
     if (leader == null) {
       return;

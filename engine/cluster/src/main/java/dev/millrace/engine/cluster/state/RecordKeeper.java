@@ -3,9 +3,12 @@ package dev.millrace.engine.cluster.state;
 import dev.millrace.engine.cluster.state.SlotMove.Kind;
 import dev.millrace.engine.cluster.state.SlotRecord.Basis;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -172,13 +175,23 @@ public final class RecordKeeper {
     }
     // As in Redis, ADDSLOTS and BUMPEPOCH wait for the next PING. Meanwhile redis-cli --cluster fix
     // rescues the former owner's keys.
-    if (before == null
-        || isUrgent
-        || before.slots().stream().anyMatch(slot -> !record.slots().get(slot))
-        || !before.negotiation().equals(record.negotiation())) {
+    if (before == null || isUrgent || hasLostSlots(before, record)) {
       sender.broadcastCommitted();
+    } else {
+      record.negotiation().stream()
+          .filter(Predicate.not(before.negotiation()::contains))
+          .map(move -> known.masterOf(move.peer()))
+          .filter(Objects::nonNull)
+          .distinct()
+          .forEach(sender::sendPong);
     }
     durable.run();
+  }
+
+  private static boolean hasLostSlots(SlotRecord before, SlotRecord now) {
+    BitSet lost = (BitSet) before.slots().clone();
+    lost.andNot(now.slots());
+    return !lost.isEmpty();
   }
 
   private void endWaits() {

@@ -142,7 +142,7 @@ final class Sender {
     }
   }
 
-  private void sendPong(Node node) {
+  void sendPong(Node node) {
     Link link = node.outbound();
     if (link != null && node.isKnown()) {
       pong(link);

@@ -2,7 +2,6 @@ package dev.millrace.engine.cluster.state;
 
 import dev.millrace.engine.cluster.state.SlotMove.Kind;
 import dev.millrace.engine.cluster.state.SlotMove.Peer;
-import dev.millrace.engine.cluster.wire.Header;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.Predicate;
@@ -123,7 +122,7 @@ public final class SlotReleases {
   }
 
   /** Forgets the releases of the slots that another master has claimed since. */
-  void onClaim(LeaderState leader, Header claim) {
+  void onClaim(LeaderState leader, Announcement claim) {
     Predicate<SlotMove> isOver =
         move ->
             move.kind() == Kind.RELEASED
