@@ -64,7 +64,7 @@ final class ClusterAdminCommands {
       case "replicate" -> saveThenOk(call -> changes.replicate(call.text(2)));
       case "failover" -> saveThenOk(this::failover);
       case "reset" -> commitThenOk(this::reset);
-      case "saveconfig" -> saveThenOk(call -> {});
+      case "saveconfig" -> saveThenOk(call -> changes.save(_ -> {}));
       default -> null;
     };
   }
@@ -115,7 +115,7 @@ final class ClusterAdminCommands {
   }
 
   private void save(Waiting waiting, Consumer<ReplyWriter> done) {
-    changes.save(failure ->
+    changes.saveChanges(failure ->
         waiting.end(client -> {
           if (failure == null) {
             done.accept(client.reply());

@@ -229,4 +229,9 @@ public final class Changes {
   public void save(Consumer<@Nullable String> then) {
     durable.save(then);
   }
+
+  /** Like {@link #save}, but leaves a file that is already current as it is. */
+  public void saveChanges(Consumer<@Nullable String> then) {
+    durable.saveChanges(then);
+  }
 }

@@ -88,6 +88,11 @@ final class DurableState {
    */
   void save(Consumer<@Nullable String> then) {
     onDisk = null;
+    saveChanges(then);
+  }
+
+  /** Like {@link #save}, but leaves a file that is already current as it is. */
+  void saveChanges(Consumer<@Nullable String> then) {
     writer.save(writer.changed(), then);
   }
 
