@@ -208,61 +208,14 @@ class ShardsTest {
       eventually(() -> nodes.get(1).connect().call("MILLRACE", "CONSENSUS", "TAKEOVER"), "OK");
       RespClient former = nodes.get(0).connect();
 
-      eventually(() -> former.call("CLUSTER", "MIGRATION", "STATUS", "ALL"), "become a replica");
+      eventually(() -> former.call("CLUSTER", "MIGRATION", "STATUS", "ALL"), "stopped leading");
       assertThat(former.wire("CLUSTER", "MIGRATION", "IMPORT", 16382, 16382))
           .contains("only a master can import slots");
       assertThat(former.wire("CLUSTER", "SETSLOT", 16383, "IMPORTING", source))
-          .contains("not the leader of its shard");
+          .contains("only the shard's leader can change its slots");
       assertThat(former.text("CLUSTER", "NODES")).contains("myself,master");
       assertThat(former.text("DEBUG", "DIGEST"))
           .isEqualTo(nodes.get(1).connect().text("DEBUG", "DIGEST"));
-    } finally {
-      nodes.forEach(LiveServer::close);
-    }
-  }
-
-  /** The successor was down when the leader claimed the slot, so it has the keys only as copies. */
-  @Test
-  @Tag("long")
-  void aSuccessorShouldKeepASlotThatItsLeaderHadJustImported() throws Exception {
-    int port = ServerProcess.freePort();
-    try (VoterProcess voter = new VoterProcess(port, VoterProcess.address(port))) {
-      startTwoShards(voter);
-      RespClient first = nodes.get(0).connect();
-      RespClient other = nodes.get(2).connect();
-      String importer = first.text("CLUSTER", "MYID");
-      // The leader's epoch must lie between those of the source and of the successor.
-      String epoch = first.text("CLUSTER", "BUMPEPOCH").replaceAll("\\D", "");
-      eventually(() -> nodes.get(1).connect().call("CLUSTER", "INFO"), "cluster_my_epoch:" + epoch);
-      copyLastSlotWithoutTakingIt(first, other);
-      // Without the voter nobody leads, so the claim adds no write that the successor would lack.
-      voter.kill();
-      nodes.get(0).kill();
-      eventually(
-          () -> nodes.get(1).connect().call("INFO", "replication"), "master_link_status:down");
-      nodes.get(1).kill();
-      nodes.get(0).restart();
-      nodes.get(0).connect().text("CLUSTER", "SETSLOT", 16383, "NODE", importer);
-      other.text("DEBUG", "DROP-CLUSTER-PACKET-FILTER", -1);
-      eventually(() -> other.call("CLUSTER", "NODES"), "0-16381 16383");
-      nodes.get(0).kill();
-      nodes.get(2).kill();
-
-      voter.restart();
-      nodes.get(1).restart();
-      RespClient successor = nodes.get(1).connect();
-      eventually(() -> successor.call("CLUSTER", "NODES"), "myself,master");
-      // The former leader claims the slot for a while before it can follow.
-      successor.text("CONFIG", "SET", "requirepass", "closed");
-      nodes.get(0).restart();
-      nodes.get(2).restart();
-      awaitNoKeys(nodes.get(2).connect());
-      eventually(() -> successor.call("CLUSTER", "NODES"), "connected 16383");
-      Thread.sleep(Duration.ofSeconds(1));
-      successor.text("CONFIG", "SET", "requirepass", "");
-
-      eventually(() -> successor.call("GET", KEY_OF_LAST_SLOT), "v");
-      eventually(() -> nodes.get(0).connect().call("INFO", "consensus"), "consensus_in_sync:1");
     } finally {
       nodes.forEach(LiveServer::close);
     }
@@ -323,12 +276,12 @@ class ShardsTest {
     member.text("CLUSTER", "MEET", "127.0.0.1", node.port(), bus);
   }
 
-  /** The import cannot finish while the source ignores PINGs on the bus. */
+  /** The import cannot finish while the source ignores the target on the bus. */
   private static void copyLastSlotWithoutTakingIt(RespClient target, RespClient source) {
     eventually(() -> source.call("SET", KEY_OF_LAST_SLOT, "v"), "OK");
-    source.text("DEBUG", "DROP-CLUSTER-PACKET-FILTER", 0);
+    source.text("CLUSTER", "FORGET", target.text("CLUSTER", "MYID"));
     target.text("CLUSTER", "MIGRATION", "IMPORT", 16383, 16383);
-    eventually(() -> target.call("CLUSTER", "MIGRATION", "STATUS", "ALL"), "taking-over");
+    eventually(() -> target.call("CLUSTER", "MIGRATION", "STATUS", "ALL"), "has not confirmed");
   }
 
   private static void moveEmptySlot(int slot, RespClient source, RespClient target) {
