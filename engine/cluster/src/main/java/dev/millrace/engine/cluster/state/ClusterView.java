@@ -83,7 +83,7 @@ final class ClusterView {
 
   /** The current master of another shard, as far as it is known here; null if none is. */
   @Nullable Node masterOf(SlotMove.Peer peer) {
-    Node named = nodes.find(peer.node());
+    Node named = nodeOf(peer);
     Node master = named == null ? null : named.shard();
     for (Node node : nodes.all()) {
       Announcement claim = node.lastClaim;
@@ -94,6 +94,28 @@ final class ClusterView {
       }
     }
     return master == self() ? null : master;
+  }
+
+  /** The node that a move names or, once that is forgotten, another node of its shard. */
+  private @Nullable Node nodeOf(SlotMove.Peer peer) {
+    Node named = nodes.find(peer.node());
+    return named != null
+        ? named
+        : nodes.all().stream()
+            .filter(node -> node.shardId().equals(peer.shardId()))
+            .findFirst()
+            .orElse(null);
+  }
+
+  /**
+   * Like {@link #masterOf}, and notes the group, by which that node's successors are recognized.
+   */
+  @Nullable Node adoptPeer(SlotMove.Peer peer) {
+    Node node = nodeOf(peer);
+    if (node != null && node.group.isEmpty()) {
+      node.group = peer.group();
+    }
+    return masterOf(peer);
   }
 
   /** The number of masters needed for a quorum. */
@@ -112,11 +134,16 @@ final class ClusterView {
     currentEpoch = Math.max(currentEpoch, epoch);
   }
 
-  /** Removes a node and all references to it. */
+  /**
+   * Removes a node and all references to it. With voters, a slot stays open while any node of the
+   * other shard is known, because that shard has some of its keys.
+   */
   void forget(Node gone) {
-    slots.forget(gone);
+    SlotMove.Peer peer = SlotMove.Peer.of(gone);
+    slots.freeAllOf(gone);
     ownPromotion.forget(gone);
     nodes.remove(gone);
+    slots.replacePeer(gone, stored.isKept() ? adoptPeer(peer) : null);
   }
 
   /** Bumps this node's config epoch without consensus. */

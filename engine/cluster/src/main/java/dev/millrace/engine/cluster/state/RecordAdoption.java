@@ -171,19 +171,18 @@ public final class RecordAdoption {
     }
   }
 
-  /** Returns the peer's current master, adding it if it is unknown; null if it is forgotten. */
+  /**
+   * Returns the peer's current master, adding it if it is unknown; null if its shard is forgotten.
+   */
   private @Nullable Node find(SlotMove.Peer peer) {
-    Node node = known.nodes.find(peer.node());
-    if (node == null && !known.nodes.isForgotten(peer.node())) {
-      node = new Node(peer.node(), EnumSet.of(NodeFlag.MASTER), world.now());
+    if (known.nodes.find(peer.node()) == null && !known.nodes.isForgotten(peer.node())) {
+      Node node = new Node(peer.node(), EnumSet.of(NodeFlag.MASTER), world.now());
       node.address(peer.address());
+      node.shardId(peer.shardId());
       node.needsMeet = true;
       known.nodes.add(node);
     }
-    if (node != null && node.group.isEmpty()) {
-      node.group = peer.group();
-    }
-    return known.masterOf(peer);
+    return known.adoptPeer(peer);
   }
 
   /**

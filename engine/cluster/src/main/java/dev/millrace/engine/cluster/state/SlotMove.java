@@ -39,10 +39,11 @@ record SlotMove(Kind kind, BitSet slots, Peer peer, long request, long position)
    * included.
    *
    * @param group the ID of its consensus group; empty if it has none, or if that is unknown
+   * @param shardId finds the shard's other nodes once this one is forgotten
    */
-  record Peer(String node, String group, Address address) {
+  record Peer(String node, String group, String shardId, Address address) {
     static Peer of(Node node) {
-      return new Peer(node.id(), node.group, node.lastAddress());
+      return new Peer(node.id(), node.group, node.shardId(), node.lastAddress());
     }
 
     /** Whether this names the given node, or another leader of the given group. */
@@ -67,7 +68,7 @@ record SlotMove(Kind kind, BitSet slots, Peer peer, long request, long position)
 
   String text() {
     Address at = peer.address;
-    return "%s;%s;%s;%s;%s;%s;%s;%s;%s;%s"
+    return "%s;%s;%s;%s;%s;%s;%s;%s;%s;%s;%s"
         .formatted(
             kind,
             SlotRange.text(slots),
@@ -75,6 +76,7 @@ record SlotMove(Kind kind, BitSet slots, Peer peer, long request, long position)
             position,
             peer.node,
             peer.group,
+            peer.shardId,
             at.port(),
             at.otherPort(),
             at.busPort(),
@@ -87,20 +89,20 @@ record SlotMove(Kind kind, BitSet slots, Peer peer, long request, long position)
    * @throws IllegalArgumentException if it is malformed
    */
   static SlotMove parse(String text) {
-    String[] fields = text.split(";", 10);
-    if (fields.length != 10 || !NodeText.isId(fields[4])) {
+    String[] fields = text.split(";", 11);
+    if (fields.length != 11 || !NodeText.isId(fields[4]) || !NodeText.isId(fields[6])) {
       throw new IllegalArgumentException(text);
     }
     Address address =
         new Address(
-            fields[9],
-            Integer.parseInt(fields[6]),
+            fields[10],
             Integer.parseInt(fields[7]),
-            Integer.parseInt(fields[8]));
+            Integer.parseInt(fields[8]),
+            Integer.parseInt(fields[9]));
     return new SlotMove(
         Kind.valueOf(fields[0]),
         SlotRange.slotsOf(fields[1]),
-        new Peer(fields[4], fields[5], address),
+        new Peer(fields[4], fields[5], fields[6], address),
         Long.parseLong(fields[2]),
         Long.parseLong(fields[3]));
   }

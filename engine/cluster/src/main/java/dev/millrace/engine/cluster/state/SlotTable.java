@@ -159,15 +159,14 @@ public final class SlotTable {
     }
   }
 
-  /** Unassigns a removed node's slots and clears the migrations to and from it. */
-  void forget(Node gone) {
-    freeAllOf(gone);
-    for (int slot = 0; slot < SLOTS; slot++) {
+  /** Points the migrations to and from a removed node at another one. Null clears them. */
+  void replacePeer(Node gone, @Nullable Node next) {
+    for (int slot : open()) {
       if (importingFrom[slot] == gone) {
-        setImporting(slot, null);
+        setImporting(slot, next);
       }
       if (migratingTo[slot] == gone) {
-        setMigrating(slot, null);
+        setMigrating(slot, next);
       }
     }
   }

@@ -12,7 +12,8 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 class SlotRecordTest {
-  private static final Peer PEER = new Peer(id("b"), "other.1", new Address("::1", 7000, 0, 17000));
+  private static final Peer PEER =
+      new Peer(id("b"), "other.1", id("f"), new Address("::1", 7000, 0, 17000));
 
   private static final SlotRecord RECORD =
       new SlotRecord(
@@ -28,14 +29,15 @@ class SlotRecordTest {
           List.of(
               new SlotMove(Kind.MIGRATING, slots(7), PEER, 0, 0),
               new SlotMove(Kind.COPIED, slots(10, 11), PEER, 4, 123_456),
-              new SlotMove(Kind.ANSWERED, slots(), new Peer(id("d"), "", Address.UNKNOWN), 2, 0)));
+              new SlotMove(
+                  Kind.ANSWERED, slots(), new Peer(id("d"), "", id("d"), Address.UNKNOWN), 2, 0)));
 
   /** AOFs and RDB files hold this text, so it must stay readable. */
   private static final String TEXT =
       "1 group.1 3 %s %s %s 9 COMPLETE 4 0-2,7,16383".formatted(id("1"), id("a"), id("c"))
-          + " MIGRATING;7;0;0;%s;other.1;7000;0;17000;::1".formatted(id("b"))
-          + " COPIED;10-11;4;123456;%s;other.1;7000;0;17000;::1".formatted(id("b"))
-          + " ANSWERED;-;2;0;%s;;0;0;0;".formatted(id("d"));
+          + " MIGRATING;7;0;0;%s;other.1;%s;7000;0;17000;::1".formatted(id("b"), id("f"))
+          + " COPIED;10-11;4;123456;%s;other.1;%s;7000;0;17000;::1".formatted(id("b"), id("f"))
+          + " ANSWERED;-;2;0;%s;;%s;0;0;0;".formatted(id("d"), id("d"));
 
   @Test
   void theStoredTextShouldNotChange() {

@@ -11,6 +11,8 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Chosen orders of events in a slot move, in the simulation of {@link SlotMovesTest}. */
 @Tag("slow")
@@ -219,6 +221,34 @@ class SlotStoriesTest {
           assertThat(story.mover.importSlots(List.of(story.slot), story.plain)).isTrue();
           story.settle();
         });
+  }
+
+  @ParameterizedTest
+  @CsvSource({"source, false", "source, true", "target, false", "target, true"})
+  void l5_aSlotShouldStayOpenIfAFormerLeaderIsForgottenBeforeItsSuccessorIsHeard(
+      String replaced, boolean failsOver) {
+    play(story -> {
+      story.moveHalf();
+      Shard shard = replaced.equals("source") ? story.source : story.target;
+      Shard other = replaced.equals("source") ? story.target : story.source;
+      Service former = shard.leader();
+      story.faults.begin(Cut.SHARD_FROM_BUS, other, OUTAGE.multipliedBy(3));
+      former.wipe();
+      story.world.await("the election", OUTAGE, () -> shard.leader() != former);
+      // A successor then finds the forgotten node in its record.
+      if (failsOver) {
+        other.leader().kill();
+      }
+      Service last = other.leader();
+      for (Service node : story.cluster.nodes()) {
+        story.cluster.order(node, "CLUSTER FORGET " + story.cluster.idOf(former));
+      }
+      if (failsOver) {
+        story.world.sleep(OUTAGE);
+        last.start();
+      }
+      former.start();
+    });
   }
 
   @Test
