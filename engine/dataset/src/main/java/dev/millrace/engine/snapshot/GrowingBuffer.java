@@ -48,6 +48,11 @@ final class GrowingBuffer implements AutoCloseable {
     }
   }
 
+  /** Empties the buffer, and keeps its memory. */
+  void rewind() {
+    size = 0;
+  }
+
   /** Appends {@code bytes} uninitialized bytes and returns their address. */
   long extend(long bytes) {
     long needed = size + bytes;

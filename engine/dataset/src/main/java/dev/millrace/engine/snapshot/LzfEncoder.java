@@ -10,8 +10,8 @@ import java.util.Arrays;
  * never cross blocks, so the concatenated results form a valid LZF string.
  *
  * <p>Repetitions are found by a hash of four bytes. LZF also allows three, but such a reference
- * saves nothing if it splits a literal run. The result depends only on the block, not on earlier
- * ones.
+ * saves nothing if it splits a literal run. Only every second position is looked up, and a match is
+ * extended backwards. The result depends only on the block, not on earlier ones.
  *
  * <p>Owned by: one thread.
  */
@@ -28,8 +28,17 @@ final class LzfEncoder {
   /** A reference stores its length minus two, in a further byte from this value on. */
   private static final int LONG_LENGTH = 7;
 
-  private static final int HASH_BITS = 13;
+  private static final int HASH_BITS_MIN = 8;
+  private static final int HASH_BITS_MAX = 12;
   private static final int HASH_MULTIPLIER = 0x9e3779b1;
+
+  /**
+   * The step grows by one for each 64 bytes without a match, so noise costs little. After 8 KB it
+   * is short again, so that what follows the noise is still compressed.
+   */
+  private static final int STEP_SHIFT = 6;
+
+  private static final int STEP_MASK = 127;
 
   private static final VarHandle INT =
       MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
@@ -39,10 +48,8 @@ final class LzfEncoder {
   private final byte[] packed =
       new byte[BLOCK_BYTES + BLOCK_BYTES / LITERAL_RUN_MAX + SHORT_RUN_MAX];
 
-  // The last position of each hash, plus the origin of its block. Each block gets a new origin, so
-  // that the positions of earlier ones are out of reach and the table rarely needs to be cleared.
-  private final int[] seen = new int[1 << HASH_BITS];
-  private int nextOrigin = DISTANCE_MAX + 1;
+  /** The last position of each hash. A short block uses only the beginning. */
+  private final char[] seen = new char[1 << HASH_BITS_MAX];
 
   /** The output buffer, which begins with the last result. */
   byte[] packed() {
@@ -51,30 +58,32 @@ final class LzfEncoder {
 
   /**
    * Compresses the first {@code length} bytes of {@code block}, and returns the size of the result.
-   * Incompressible input grows by 1/32, rounded up.
+   * If nothing repeats, that size is {@link #literalBytes}, and no result is written.
    */
   int pack(byte[] block, int length) {
-    int origin = newOrigin(length);
+    int shift = clearTableFor(length);
     int size = 0;
     int literalsFrom = 0;
-    int at = 0;
-    while (at <= length - MATCH_MIN) {
+    int at = 1;
+    while (at < length - MATCH_MIN) {
       int word = (int) INT.get(block, at);
-      int slot = (word * HASH_MULTIPLIER) >>> (Integer.SIZE - HASH_BITS);
-      int distance = origin + at - seen[slot];
-      seen[slot] = origin + at;
-      // One branch for both tests, because the CPU can predict neither.
-      int tooFar = (DISTANCE_MAX - distance) >> 31;
-      if ((tooFar | (word ^ (int) INT.get(block, (at - distance) & ~tooFar))) != 0) {
-        at++;
+      int slot = slotOf(word, shift);
+      int earlier = seen[slot];
+      seen[slot] = (char) at;
+      seen[slotOf((int) INT.get(block, at + 1), shift)] = (char) (at + 1);
+      int distance = at - earlier;
+      if ((int) INT.get(block, earlier) != word || distance > DISTANCE_MAX) {
+        at += 2 + ((at - literalsFrom) >> STEP_SHIFT & STEP_MASK);
         continue;
       }
-      int match = matchLength(block, at, distance, Math.min(MATCH_MAX, length - at));
-      size = putReference(putLiterals(size, block, literalsFrom, at), distance, match);
-      at += match;
+      int before = Math.min(at - literalsFrom, matchBefore(block, at, earlier));
+      int after = matchLength(block, at, distance, Math.min(MATCH_MAX - before, length - at));
+      size = putLiterals(size, block, literalsFrom, at - before);
+      size = putReference(size, distance, before + after);
+      at += after;
       literalsFrom = at;
     }
-    return putLiterals(size, block, literalsFrom, length);
+    return size == 0 ? literalBytes(length) : putLiterals(size, block, literalsFrom, length);
   }
 
   /** Like {@link #pack}, without looking for repetitions. */
@@ -87,14 +96,29 @@ final class LzfEncoder {
     return length + Math.ceilDiv(length, LITERAL_RUN_MAX);
   }
 
-  private int newOrigin(int length) {
-    if (nextOrigin > Integer.MAX_VALUE / 2) {
-      Arrays.fill(seen, 0);
-      nextOrigin = DISTANCE_MAX + 1;
+  /** Returns the shift that makes a hash fit the part of the table that this length uses. */
+  private int clearTableFor(int length) {
+    int shift =
+        Math.clamp(
+            Integer.numberOfLeadingZeros(length),
+            Integer.SIZE - HASH_BITS_MAX,
+            Integer.SIZE - HASH_BITS_MIN);
+    Arrays.fill(seen, 0, 1 << (Integer.SIZE - shift), (char) 0);
+    return shift;
+  }
+
+  private static int slotOf(int word, int shift) {
+    return (word * HASH_MULTIPLIER) >>> shift;
+  }
+
+  /** How many of the eight bytes before two positions are equal, counted from the last. */
+  private static int matchBefore(byte[] block, int at, int earlier) {
+    if (earlier < Long.BYTES) {
+      return 0;
     }
-    int origin = nextOrigin;
-    nextOrigin += length + DISTANCE_MAX;
-    return origin;
+    long difference =
+        (long) LONG.get(block, at - Long.BYTES) ^ (long) LONG.get(block, earlier - Long.BYTES);
+    return Long.numberOfLeadingZeros(difference) >>> 3;
   }
 
   private static int matchLength(byte[] block, int at, int distance, int limit) {
@@ -135,12 +159,11 @@ final class LzfEncoder {
   private int putReference(int size, int distance, int match) {
     int back = distance - 1;
     int length = match - 2;
-    int to = size;
-    packed[to++] = (byte) (Math.min(length, LONG_LENGTH) << 5 | back >>> 8);
-    if (length >= LONG_LENGTH) {
-      packed[to++] = (byte) (length - LONG_LENGTH);
-    }
-    packed[to++] = (byte) back;
-    return to;
+    // Without a branch, because the CPU cannot predict which form a reference has.
+    int extra = (LONG_LENGTH - 1 - length) >>> 31;
+    packed[size] = (byte) (Math.min(length, LONG_LENGTH) << 5 | back >>> 8);
+    packed[size + 1] = (byte) (length - LONG_LENGTH);
+    packed[size + 1 + extra] = (byte) back;
+    return size + 2 + extra;
   }
 }

@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
  * block = stored length (2 bytes)  plain length (2 bytes)  data; verbatim if the lengths are equal
  * </pre>
  *
- * <p>With an {@link Overflow}, only the first {@value #MEMORY_BYTES_MAX} bytes stay in memory.
+ * <p>A stored length of 0 means that the block is read {@linkplain #liesAt where the string lies}.
+ *
+ * <p>With an {@link Overflow}, only the first {@value #MEMORY_BYTES_MAX} bytes stay in memory, and
+ * that memory is reused for the next string. Without one, it is freed as the string is written.
  *
  * <p>Owned by: one thread.
  */
@@ -26,12 +29,6 @@ final class PackedBlocks implements AutoCloseable {
   static final int MEMORY_BYTES_MAX = 16 << 20;
 
   private static final int HEADER_BYTES = 2 * Short.BYTES;
-
-  /**
-   * Each failure in a row leaves one more block untried, up to this many. Then every seventh is
-   * tried: a prime, so that it is not always the same field of a value with a fixed layout.
-   */
-  private static final int SKIPPED_MAX = 6;
 
   /** Keeps pages of up to {@link SnapshotChannel#CHUNK_BYTES} outside of memory. */
   interface Overflow {
@@ -51,8 +48,11 @@ final class PackedBlocks implements AutoCloseable {
   private @Nullable Region page;
   private int pageFill;
   private long packedBytes;
-  private int failures;
-  private int toSkip;
+
+  /** The string's address, or 0; and how much of it {@link #writeTo} has passed. */
+  private long source;
+
+  private long writtenBytes;
 
   /**
    * Creates an empty collection.
@@ -73,29 +73,33 @@ final class PackedBlocks implements AutoCloseable {
     return packedBytes;
   }
 
+  /**
+   * Declares that the whole string stays at this address until {@link #clear}, so that its verbatim
+   * blocks need no copy. Call before the first block.
+   */
+  void liesAt(long address) {
+    source = address;
+  }
+
   /** Adds the next block of the string. */
   void add(int length) throws IOException {
-    if (toSkip > 0) {
-      toSkip--;
+    int bytes = lzf.pack(block, length);
+    if (bytes < length - length / 16) {
+      packedBytes += bytes;
+      store(lzf.packed(), bytes, length);
     } else {
-      int bytes = lzf.pack(block, length);
-      if (bytes < length - length / 16) {
-        failures = 0;
-        packedBytes += bytes;
-        store(lzf.packed(), bytes, length);
-        return;
-      }
-      toSkip = Math.min(failures++, SKIPPED_MAX);
+      packedBytes += LzfEncoder.literalBytes(length);
+      store(block, source == 0 ? length : 0, length);
     }
-    packedBytes += LzfEncoder.literalBytes(length);
-    store(block, length, length);
   }
 
   private void store(byte[] data, int bytes, int plainBytes) throws IOException {
     long at = reserve(HEADER_BYTES + bytes);
     Memory.putShort(at, (short) bytes);
     Memory.putShort(at + Short.BYTES, (short) plainBytes);
-    Memory.put(at + HEADER_BYTES, data, 0, bytes);
+    if (bytes > 0) {
+      Memory.put(at + HEADER_BYTES, data, 0, bytes);
+    }
   }
 
   private long reserve(int bytes) throws IOException {
@@ -135,9 +139,10 @@ final class PackedBlocks implements AutoCloseable {
     for (long at = address; at < address + bytes; ) {
       int stored = Short.toUnsignedInt(Memory.getShort(at));
       int plain = Short.toUnsignedInt(Memory.getShort(at + Short.BYTES));
-      long data = at + HEADER_BYTES;
-      if (compressed == (stored < plain)) {
-        out.putBytes(data, stored);
+      long data = stored == 0 ? source + writtenBytes : at + HEADER_BYTES;
+      int dataBytes = stored == 0 ? plain : stored;
+      if (compressed == (dataBytes < plain)) {
+        out.putBytes(data, dataBytes);
       } else if (compressed) {
         Memory.get(data, block, 0, plain);
         out.putBytes(lzf.packed(), 0, lzf.packAsLiterals(block, plain));
@@ -148,14 +153,21 @@ final class PackedBlocks implements AutoCloseable {
             "a block that was just compressed is corrupt");
         out.putBytes(expanded.address(), plain);
       }
-      at = data + stored;
-      kept = Staging.discard(kept, at);
+      at += HEADER_BYTES + stored;
+      writtenBytes += plain;
+      if (overflow == null) {
+        kept = Staging.discard(kept, at);
+      }
     }
   }
 
   /** Prepares for the next string. */
   void clear() {
-    first.clear();
+    if (overflow == null) {
+      first.clear();
+    } else {
+      first.rewind();
+    }
     pages.clear();
     if (page != null) {
       page.close();
@@ -163,8 +175,8 @@ final class PackedBlocks implements AutoCloseable {
     }
     pageFill = 0;
     packedBytes = 0;
-    failures = 0;
-    toSkip = 0;
+    source = 0;
+    writtenBytes = 0;
   }
 
   @Override

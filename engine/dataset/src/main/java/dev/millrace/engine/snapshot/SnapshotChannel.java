@@ -1,6 +1,7 @@
 package dev.millrace.engine.snapshot;
 
 import dev.millrace.backlog.Environment;
+import dev.millrace.engine.memory.Loan;
 import java.io.IOException;
 import java.lang.invoke.VarHandle;
 import java.util.concurrent.locks.LockSupport;
@@ -16,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * entry. The queue has no hard limit; backpressure bounds its memory (law L7). As the queue grows,
  * the keyspace scan pauses first ({@link #hasRoom}). Expiry and lazy freeing pause next ({@link
  * #isCrowded}). Finally, write commands wait ({@link #isCongested}).
+ *
+ * <p>A chunk may end with a long string that the dataset has lent. It counts with that string.
  *
  * <p>A command or transaction that has already started does not wait. It can still grow the queue
  * by one copy of each small value that it changes.
@@ -62,12 +65,13 @@ public final class SnapshotChannel {
   /** The ID of the large value that the current {@link Fragment} belongs to. */
   private int slicedValue;
 
-  private long handedOverBytes;
+  private long takenBytes;
   private long consumed;
 
   // Published by the executor to the snapshot thread.
   private volatile EndState endState = EndState.OPEN;
   private volatile boolean outOfMemory;
+  private volatile long handedOverBytes;
   // Published by the snapshot thread to the executor.
   private volatile long consumedBytes;
   private volatile boolean failed;
@@ -134,21 +138,44 @@ public final class SnapshotChannel {
       int frequency,
       long valueAddress,
       long valueLength) {
-    SnapshotChunk chunk = withRoom(SnapshotLane.MAIN, SnapshotChunk.HEAD_BYTES);
-    if (chunk == null) {
-      return false;
-    }
-    chunk.head(
-        database,
-        keyLength,
-        expireAtMillis,
-        idleSeconds,
-        frequency,
-        SnapshotChunk.KIND_STRING,
-        valueLength);
-    bytes(SnapshotLane.MAIN, keyAddress, keyLength);
+    beginString(
+        database, keyAddress, keyLength, expireAtMillis, idleSeconds, frequency, valueLength);
     bytes(SnapshotLane.MAIN, valueAddress, valueLength);
     return !hasFailed();
+  }
+
+  /** Adds a key whose string follows, by {@link #bytes} or {@link #borrow}. */
+  void beginString(
+      int database,
+      long keyAddress,
+      int keyLength,
+      long expireAtMillis,
+      long idleSeconds,
+      int frequency,
+      long valueLength) {
+    SnapshotChunk chunk = withRoom(SnapshotLane.MAIN, SnapshotChunk.HEAD_BYTES);
+    if (chunk != null) {
+      chunk.head(
+          database,
+          keyLength,
+          expireAtMillis,
+          idleSeconds,
+          frequency,
+          SnapshotChunk.KIND_STRING,
+          valueLength);
+      bytes(SnapshotLane.MAIN, keyAddress, keyLength);
+    }
+  }
+
+  /** Adds a string without copying it. Its loan is returned once the string is written. */
+  void borrow(Loan block, int bytes) {
+    if (main == null) {
+      // The snapshot has failed.
+      block.release();
+    } else {
+      main.borrow(block, bytes);
+      handOver(SnapshotLane.MAIN);
+    }
   }
 
   /** Like {@link #put}, for an integer-encoded string value. */
@@ -338,7 +365,8 @@ public final class SnapshotChannel {
     }
     filling(lane, null);
     chunk.endFragment();
-    handedOverBytes += CHUNK_BYTES;
+    long total = handedOverBytes + (long) chunk.weight() * CHUNK_BYTES;
+    handedOverBytes = total;
     full.offer(chunk);
     wake();
   }
@@ -386,6 +414,7 @@ public final class SnapshotChannel {
       boolean last = endState == EndState.FINISHED;
       SnapshotChunk chunk = full.poll();
       if (chunk != null || last) {
+        takenBytes += chunk == null ? 0 : (long) chunk.weight() * CHUNK_BYTES;
         return chunk;
       }
       sleep();
@@ -401,7 +430,7 @@ public final class SnapshotChannel {
    * queue gets this long.
    */
   boolean isBehind() {
-    return (long) full.size() * CHUNK_BYTES > BEHIND_FACTOR * softBytes;
+    return handedOverBytes - takenBytes > BEHIND_FACTOR * softBytes;
   }
 
   /**
@@ -409,7 +438,7 @@ public final class SnapshotChannel {
    * then moves chunks to a scratch file, which is faster than encoding them.
    */
   boolean shouldSpill() {
-    return (long) full.size() * CHUNK_BYTES > SPILL_FACTOR * softBytes;
+    return handedOverBytes - takenBytes > SPILL_FACTOR * softBytes;
   }
 
   /** Whether the executor cancelled the snapshot for a reason other than lack of memory. */
@@ -419,13 +448,17 @@ public final class SnapshotChannel {
 
   /** Recycles a chunk returned by {@link #take}. */
   void recycle(SnapshotChunk chunk) {
-    consumed += CHUNK_BYTES;
+    int weight = chunk.weight();
+    consumed += (long) weight * CHUNK_BYTES;
+    chunk.returnLoan();
     boolean pooled = empty.size() < softBytes / CHUNK_BYTES;
     if (!pooled || !empty.offer(chunk)) {
       chunk.close();
     }
     consumedBytes = consumed;
-    whenConsumed.run();
+    for (int i = 0; i < weight; i++) {
+      whenConsumed.run();
+    }
   }
 
   /** Signals to the executor that the snapshot has failed. */

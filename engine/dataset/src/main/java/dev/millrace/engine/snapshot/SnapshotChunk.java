@@ -1,8 +1,11 @@
 package dev.millrace.engine.snapshot;
 
+import dev.millrace.engine.memory.Loan;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import java.nio.ByteBuffer;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A buffer of unencoded entries, passed from the executor to the snapshot thread.
@@ -57,6 +60,10 @@ final class SnapshotChunk {
   /** The address of the {@link Fragment} being written in this chunk, or 0 if there is none. */
   private long fragment;
 
+  // A string that follows the content, and is read where it lies in the dataset.
+  private @Nullable Loan loan;
+  private int lentBytes;
+
   /** The address of the content, which is {@link #fill} bytes long. */
   long address() {
     return region.address();
@@ -73,6 +80,36 @@ final class SnapshotChunk {
 
   int room() {
     return (int) region.bytes() - fill;
+  }
+
+  /** Ends the chunk with the first bytes of a lent block. */
+  void borrow(Loan block, int bytes) {
+    Memory.adopt(block.block(), bytes);
+    loan = block;
+    lentBytes = bytes;
+  }
+
+  /** The length of the string that follows the content; 0 if there is none. */
+  int lentBytes() {
+    return lentBytes;
+  }
+
+  long lentAddress() {
+    return Objects.requireNonNull(loan).block();
+  }
+
+  /** How many full chunks this one counts as. */
+  int weight() {
+    return Math.max(1, Math.ceilDiv(fill + lentBytes, SnapshotChannel.CHUNK_BYTES));
+  }
+
+  void returnLoan() {
+    if (loan != null) {
+      Memory.disown(loan.block());
+      loan.release();
+      loan = null;
+      lentBytes = 0;
+    }
   }
 
   void clear(SnapshotLane newLane) {

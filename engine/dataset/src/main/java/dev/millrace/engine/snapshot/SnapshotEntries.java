@@ -5,6 +5,7 @@ import dev.millrace.engine.keyspace.EntryWriter;
 import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.keyspace.Inspection;
 import dev.millrace.engine.keyspace.Keyspace;
+import dev.millrace.engine.memory.Loan;
 import dev.millrace.engine.struct.BlockWalks;
 import dev.millrace.engine.struct.Walk;
 import java.util.ArrayDeque;
@@ -23,9 +24,19 @@ public final class SnapshotEntries implements EntryWriter {
   /** Values larger than this are saved incrementally. */
   private static final long COPIED_BYTES_MAX = 1 << 20;
 
+  /** From this length on, a string is not copied, but lent to the snapshot thread. */
+  private static final long LENT_BYTES_MIN = 128 << 10;
+
+  /**
+   * A string that is more than so many times too long to be copied is saved incrementally, because
+   * a command that changes a lent string first copies all of it.
+   */
+  private static final int LENT_FACTOR_MAX = 4;
+
   /** A large value that is being written. */
   private record Sliced(FragmentSink sink, Walk walk) {}
 
+  private final Keyspace keyspace;
   private final SnapshotChannel channel;
   private final ChannelSink sink;
   private final StoredTypes types;
@@ -47,6 +58,7 @@ public final class SnapshotEntries implements EntryWriter {
 
   SnapshotEntries(SnapshotChannel channel, Keyspace keyspace, long copiedBytesMax) {
     EvictionPolicy policy = keyspace.evictionPolicy();
+    this.keyspace = keyspace;
     this.channel = channel;
     this.sink = new ChannelSink(channel);
     this.blockWalks = keyspace.blockWalks();
@@ -64,7 +76,12 @@ public final class SnapshotEntries implements EntryWriter {
     long expireAt = Entry.hasExpiry(entry) ? Entry.expireAt(entry) : RdbEntry.NONE;
     long idle = lru ? inspection.idleSeconds(entry) : RdbEntry.NONE;
     int frequency = lfu ? inspection.frequency(entry) : RdbEntry.NONE;
-    if (isSavedInSlices(entry)) {
+    Loan loan = isLent(entry) ? keyspace.lendString(entry) : null;
+    if (loan != null) {
+      int bytes = (int) Entry.valueLength(entry);
+      channel.beginString(database, keyAddress, keyLength, expireAt, idle, frequency, bytes);
+      channel.borrow(loan, bytes);
+    } else if (isSavedInSlices(entry)) {
       FragmentSink into = new FragmentSink(channel, ++lastSliced);
       into.key(database, keyAddress, keyLength, expireAt, idle, frequency);
       sliced.add(new Sliced(into, startSaving(entry, into)));
@@ -86,6 +103,14 @@ public final class SnapshotEntries implements EntryWriter {
           Entry.valueAddress(entry),
           Entry.valueLength(entry));
     }
+  }
+
+  private boolean isLent(long entry) {
+    return Entry.isExternal(entry)
+        && Entry.type(entry) == Entry.STRING
+        && Entry.valueLength(entry) >= LENT_BYTES_MIN
+        && Entry.valueLength(entry) / LENT_FACTOR_MAX <= copiedBytesMax
+        && !channel.isCongested();
   }
 
   private boolean isSavedInSlices(long entry) {

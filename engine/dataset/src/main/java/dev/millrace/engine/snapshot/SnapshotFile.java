@@ -253,6 +253,9 @@ public final class SnapshotFile {
     try {
       if (chunk.lane() == SnapshotLane.MAIN && !spill) {
         encoding.encode(chunk.address(), chunk.fill());
+        if (chunk.lentBytes() > 0) {
+          encoding.encode(chunk.lentAddress(), chunk.lentBytes());
+        }
       } else {
         spilled.add(chunk);
       }

@@ -60,11 +60,7 @@ final class SpilledChunks {
   void add(SnapshotChunk chunk) throws IOException {
     long position = scratch.reserve();
     if (chunk.lane() == SnapshotLane.MAIN) {
-      long extent = ScratchSlots.extent(position, chunk.fill());
-      ready.add(() -> {
-        encoding.encode(scratch.take(extent), ScratchSlots.bytes(extent));
-        return false;
-      });
+      encodeLater(ScratchSlots.extent(position, chunk.fill()));
     } else {
       for (int offset = 0;
           offset < chunk.fill();
@@ -73,6 +69,17 @@ final class SpilledChunks {
       }
     }
     scratch.write(position, chunk);
+    for (int at = 0; at < chunk.lentBytes(); at += SnapshotChannel.CHUNK_BYTES) {
+      int bytes = Math.min(SnapshotChannel.CHUNK_BYTES, chunk.lentBytes() - at);
+      encodeLater(scratch.put(Memory.view(chunk.lentAddress() + at, bytes)));
+    }
+  }
+
+  private void encodeLater(long extent) {
+    ready.add(() -> {
+      encoding.encode(scratch.take(extent), ScratchSlots.bytes(extent));
+      return false;
+    });
   }
 
   private void addFragment(SnapshotChunk chunk, long chunkPosition, int offset) throws IOException {

@@ -123,8 +123,12 @@ final class StringEncoder implements AutoCloseable {
     }
   }
 
+  /** A piece that is the whole string must stay valid until {@link #end}. */
   void piece(long address, long bytes) throws IOException {
     assert bytes <= total - taken : "more bytes than announced";
+    if (bytes == total && mode == Mode.BLOCKS && total > block.length) {
+      packed.liesAt(address);
+    }
     long from = address;
     long left = bytes;
     while (left > 0 && mode != Mode.PLAIN) {

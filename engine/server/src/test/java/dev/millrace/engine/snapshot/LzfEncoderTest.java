@@ -3,6 +3,7 @@ package dev.millrace.engine.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.memory.Memory;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -37,11 +38,32 @@ class LzfEncoderTest {
   }
 
   @Test
-  void aRepetitionShouldBeFoundAfterALongStretchOfNoise() {
-    byte[] block = Bytes.noise(new SplittableRandom(4), 30_000);
-    System.arraycopy(block, block.length - 400, block, block.length - 200, 200);
+  void textShouldBeCompressedAfterAStretchOfNoiseOfAnyLength() {
+    SplittableRandom random = new SplittableRandom(4);
+    for (int noiseBytes = 0; noiseBytes < 50_000; noiseBytes += 997) {
+      byte[] text = new byte[12_000];
+      for (int at = 0; at < text.length; at += 20) {
+        byte[] line = "the line is %07d\n".formatted(at).getBytes(StandardCharsets.US_ASCII);
+        System.arraycopy(line, 0, text, at, line.length);
+      }
+      byte[] block = Arrays.copyOf(Bytes.noise(random, noiseBytes), noiseBytes + text.length);
+      System.arraycopy(text, 0, block, noiseBytes, text.length);
+      assertThat(requireRoundTrip(block).length).isLessThan(noiseBytes * 33 / 32 + text.length / 2);
+    }
+  }
 
-    assertThat(requireRoundTrip(block).length).isLessThan(block.length * 33 / 32 - 180);
+  @Test
+  void noiseThatRepeatsShouldBeCompressedWhateverItsPeriod() {
+    SplittableRandom random = new SplittableRandom(5);
+    for (int period = 1; period <= 8192; period += 1 + period / 9) {
+      byte[] block = Bytes.noise(random, LzfEncoder.BLOCK_BYTES);
+      for (int at = period; at < block.length; at++) {
+        block[at] = block[at - period];
+      }
+      assertThat(requireRoundTrip(block).length)
+          .as("period %d", period)
+          .isLessThan(block.length / 2);
+    }
   }
 
   @Test
@@ -49,16 +71,18 @@ class LzfEncoderTest {
     SplittableRandom random = new SplittableRandom(3);
     byte[] buffer = repetitive(random, 400);
     byte[] expected = requireRoundTrip(Arrays.copyOf(buffer, 60));
-
-    // So many blocks that the positions in the encoder's table start again.
-    for (int i = 0; i < 300_000; i++) {
+    for (int i = 0; i < 300; i++) {
+      int _ = encoder.pack(repetitive(random, 400), 1 + random.nextInt(400));
       int size = encoder.pack(buffer, 60);
-      assertThat(Arrays.equals(encoder.packed(), 0, size, expected, 0, expected.length)).isTrue();
+      assertThat(Arrays.copyOf(encoder.packed(), size)).isEqualTo(expected);
     }
   }
 
   private byte[] requireRoundTrip(byte[] block) {
     int size = encoder.pack(block, block.length);
+    if (size == LzfEncoder.literalBytes(block.length)) {
+      assertThat(encoder.packAsLiterals(block, block.length)).isEqualTo(size);
+    }
     byte[] packed = Arrays.copyOf(encoder.packed(), size);
     assertThat(size).isLessThanOrEqualTo(block.length + Math.ceilDiv(block.length, 32));
     try (Bytes source = Bytes.of(packed);
