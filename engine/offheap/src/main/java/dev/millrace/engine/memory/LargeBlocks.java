@@ -9,8 +9,8 @@ import static dev.millrace.engine.memory.Memory.rawPutLong;
  * blocks get a mapping of their own, as do hash tables of at least one huge page. Such a mapping
  * grows by mremap, without copying.
  *
- * <p>Freed memory returns to the OS, except for a few small slots that are kept for reuse, one of
- * each size. Each block has this header, shown with byte offsets:
+ * <p>Freed memory returns to the OS, except for a few slots that are kept for reuse. Each block has
+ * this header, shown with byte offsets:
  *
  * <pre>
  * slot (256 KiB-aligned) or mapping (2 MiB-aligned, with huge pages)

@@ -28,6 +28,7 @@ public final class Pages {
   private static final int MADV_DONTNEED = 4;
   private static final int MADV_HUGEPAGE = 14;
   private static final int MADV_NOHUGEPAGE = 15;
+  private static final int MADV_POPULATE_WRITE = 23;
   private static final long NO_MEMORY = -12;
   private static final int CALLING_THREAD = 0;
   private static final int SCHED_BATCH = 3;
@@ -162,6 +163,15 @@ public final class Pages {
    */
   public static void adviseHuge(long address, long bytes) {
     advise(address, bytes, MADV_HUGEPAGE);
+  }
+
+  /**
+   * Maps the pages of a range that is about to be written, which costs less than a fault for each.
+   * Only a hint; Linux before 5.14 ignores it.
+   */
+  static void populate(long address, long bytes) {
+    long start = address & -PAGE_BYTES;
+    advise(start, address + bytes - start, MADV_POPULATE_WRITE);
   }
 
   /** Disables huge pages for a sparsely used range. Only a hint. */

@@ -23,9 +23,9 @@ import java.util.Arrays;
  *         64 long[4] bitmap of free slots
  * </pre>
  *
- * <p>For each slot size, one empty region is cached. For the smaller slot sizes, one freed slot is
- * cached too, and keeps its physical pages. A command that overwrites a value can then reuse those
- * pages. Zeroing them is much faster than faulting in new ones.
+ * <p>For each slot size, one empty region is cached. Freed slots keep their physical pages, up to
+ * {@value #KEPT_BYTES_MAX} bytes in all. A command that overwrites a value can then reuse those
+ * pages, which is much faster than faulting in new ones.
  *
  * <p>Owned by: the thread of its allocator.
  */
@@ -36,11 +36,14 @@ final class SharedRegions {
   private static final long REGION_BYTES = 64L << 20;
   private static final int KINDS = 6;
 
-  /**
-   * Freed slots are cached only for the three smallest slot sizes, one slot per size. Zeroing a
-   * larger slot for reuse would take too long.
-   */
-  private static final int KINDS_KEPT = 3;
+  static final long KEPT_BYTES_MAX = SLOT_BYTES_MAX;
+
+  /** Zeroing a cached slot of a larger kind would take too long. */
+  private static final int KINDS_ZEROED = 3;
+
+  // The first words of a cached slot.
+  private static final int KEPT_TOUCHED = 0;
+  private static final int KEPT_NEXT = 8;
 
   private static final int KIND = 0;
   private static final int USED = 4;
@@ -50,8 +53,11 @@ final class SharedRegions {
 
   private final Chain[] withRoom = new Chain[KINDS];
   private final Chain all = new Chain(ALL_LINKS);
-  private final long[] kept = new long[KINDS_KEPT];
-  private final long[] keptBytes = new long[KINDS_KEPT];
+
+  /** The cached slot of each kind that was freed last, or 0. */
+  private final long[] kept = new long[KINDS];
+
+  private long keptBytes;
 
   SharedRegions() {
     for (int kind = 0; kind < KINDS; kind++) {
@@ -75,7 +81,7 @@ final class SharedRegions {
    */
   long take(long bytes, BlockUse use) {
     int kind = kindFor(bytes);
-    if (kind < KINDS_KEPT && kept[kind] != 0) {
+    if (kept[kind] != 0 && (kind < KINDS_ZEROED || use == BlockUse.OVERWRITTEN)) {
       return takeKept(kind, bytes, use);
     }
     long region = withRoom[kind].first();
@@ -99,8 +105,7 @@ final class SharedRegions {
 
   private long takeKept(int kind, long bytes, BlockUse use) {
     long slot = kept[kind];
-    long touched = keptBytes[kind];
-    kept[kind] = 0;
+    long touched = removeKept(kind);
     if (touched > bytes) {
       Pages.discard(slot + bytes, touched - bytes);
     }
@@ -118,12 +123,33 @@ final class SharedRegions {
    */
   void free(long slot, long touchedBytes) {
     int kind = rawInt((slot & -REGION_BYTES) + KIND);
-    if (kind < KINDS_KEPT && kept[kind] == 0) {
-      kept[kind] = slot;
-      keptBytes[kind] = touchedBytes;
-    } else {
-      release(slot, touchedBytes);
+    // Other sizes make way, or they would stay cached after their values are gone.
+    for (int other = 0; other < KINDS; other++) {
+      while (other != kind && kept[other] != 0 && keptBytes + touchedBytes > KEPT_BYTES_MAX) {
+        releaseKept(other);
+      }
     }
+    if (keptBytes + touchedBytes > KEPT_BYTES_MAX) {
+      release(slot, touchedBytes);
+      return;
+    }
+    rawPutLong(slot + KEPT_TOUCHED, touchedBytes);
+    rawPutLong(slot + KEPT_NEXT, kept[kind]);
+    kept[kind] = slot;
+    keptBytes += touchedBytes;
+  }
+
+  /** Takes the newest slot of a kind out of the cache, and returns its touched bytes. */
+  private long removeKept(int kind) {
+    long touched = rawLong(kept[kind] + KEPT_TOUCHED);
+    kept[kind] = rawLong(kept[kind] + KEPT_NEXT);
+    keptBytes -= touched;
+    return touched;
+  }
+
+  private void releaseKept(int kind) {
+    long slot = kept[kind];
+    release(slot, removeKept(kind));
   }
 
   private void release(long slot, long touchedBytes) {
@@ -145,13 +171,10 @@ final class SharedRegions {
 
   /** Releases the cached slots and empty regions. */
   void trim() {
-    for (int kind = 0; kind < KINDS_KEPT; kind++) {
-      if (kept[kind] != 0) {
-        release(kept[kind], keptBytes[kind]);
-        kept[kind] = 0;
-      }
-    }
     for (int kind = 0; kind < KINDS; kind++) {
+      while (kept[kind] != 0) {
+        releaseKept(kind);
+      }
       long region = withRoom[kind].first();
       while (region != 0) {
         long next = withRoom[kind].after(region);
@@ -178,6 +201,7 @@ final class SharedRegions {
       region = next;
     }
     Arrays.fill(kept, 0);
+    keptBytes = 0;
     for (Chain chain : withRoom) {
       chain.clear();
     }

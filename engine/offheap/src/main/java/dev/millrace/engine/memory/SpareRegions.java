@@ -8,10 +8,13 @@ import java.util.ArrayDeque;
  *
  * <p>Holds at most {@link #BYTES_MAX} and evicts the oldest first.
  *
- * <p>Owned by: one thread at a time.
+ * <p>Thread-safe.
  */
 public final class SpareRegions implements AutoCloseable {
   private static final long BYTES_MAX = 16L << 20;
+
+  /** So few regions of this size are cached that most need new pages. Huge ones cost less. */
+  private static final long HUGE_BYTES_MIN = 2 * Pages.HUGE_PAGE_BYTES;
 
   /** A cached region is reused only if it is at most this many times as large as requested. */
   private static final int OVERSIZE_FACTOR_MAX = 4;
@@ -20,7 +23,7 @@ public final class SpareRegions implements AutoCloseable {
   private long keptBytes;
 
   /** Returns a region of at least {@code bytes}, with undefined content. */
-  public Region take(long bytes) {
+  public synchronized Region take(long bytes) {
     // Prefer the most recently released region, which may still be in the CPU cache.
     for (var newest = kept.descendingIterator(); newest.hasNext(); ) {
       Region region = newest.next();
@@ -32,11 +35,19 @@ public final class SpareRegions implements AutoCloseable {
     }
     // Round up, so that the region can be reused for slightly larger requests.
     long step = Math.max(1, Long.highestOneBit(bytes) / 8);
-    return new Region(bytes > BYTES_MAX ? bytes : Math.ceilDiv(bytes, step) * step);
+    Region mapped = new Region(bytes > BYTES_MAX ? bytes : Math.ceilDiv(bytes, step) * step);
+    if (bytes >= HUGE_BYTES_MIN) {
+      PreparedPages.adviseHuge(mapped.address(), Pages.roundUp(mapped.bytes()));
+    }
+    return mapped;
   }
 
   /** Adds an unused region to the cache. */
-  public void release(Region region) {
+  public synchronized void release(Region region) {
+    if (region.bytes() > BYTES_MAX) {
+      region.close();
+      return;
+    }
     kept.addLast(region);
     keptBytes += region.bytes();
     while (keptBytes > BYTES_MAX) {
@@ -48,7 +59,7 @@ public final class SpareRegions implements AutoCloseable {
 
   /** Unmaps all cached regions. */
   @Override
-  public void close() {
+  public synchronized void close() {
     kept.forEach(Region::close);
     kept.clear();
     keptBytes = 0;

@@ -49,6 +49,9 @@ public final class Staging {
     if (bytes > STEP_BYTES && isStaged(from)) {
       move(from, to, bytes);
     } else {
+      if (bytes > SizeClass.MAX_BYTES && bytes <= SharedRegions.SLOT_BYTES_MAX) {
+        Pages.populate(to, bytes);
+      }
       Memory.copy(from, to, bytes);
     }
   }

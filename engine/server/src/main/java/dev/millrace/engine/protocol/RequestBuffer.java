@@ -5,7 +5,6 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Pages;
 import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.memory.SpareRegions;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -36,8 +35,6 @@ public class RequestBuffer implements AutoCloseable {
   /** The initial memory region. {@link #clear} switches back to it after the buffer has grown. */
   private Region initial;
 
-  private ByteBuffer initialView;
-
   /**
    * The pool that supplies memory when this buffer grows. If null, the buffer maps and unmaps that
    * memory itself.
@@ -45,7 +42,6 @@ public class RequestBuffer implements AutoCloseable {
   private final @Nullable SpareRegions spares;
 
   private Region region;
-  private ByteBuffer view;
   private long base;
   private int capacity;
   private int filled;
@@ -79,14 +75,7 @@ public class RequestBuffer implements AutoCloseable {
 
   /** Creates a buffer with the given initial capacity. */
   public RequestBuffer(int initialBytes) {
-    this(initialBytes, INITIAL_ARGUMENTS);
-  }
-
-  /**
-   * Creates a buffer whose index holds {@code initialArguments} arguments before it has to grow.
-   */
-  protected RequestBuffer(int initialBytes, int initialArguments) {
-    this(initialBytes, initialArguments, null);
+    this(initialBytes, INITIAL_ARGUMENTS, null);
   }
 
   /** Creates a default-sized buffer that grows using its thread's pool of spare regions. */
@@ -94,7 +83,8 @@ public class RequestBuffer implements AutoCloseable {
     this(INITIAL_BYTES, INITIAL_ARGUMENTS, spares);
   }
 
-  private RequestBuffer(int initialBytes, int initialArguments, @Nullable SpareRegions spares) {
+  /** Creates a buffer whose index holds {@code initialArguments} before it has to grow. */
+  protected RequestBuffer(int initialBytes, int initialArguments, @Nullable SpareRegions spares) {
     this.initialArguments = initialArguments;
     initialArgumentRegion = Region.staggered(8L * initialArguments);
     argumentRegion = initialArgumentRegion;
@@ -102,9 +92,7 @@ public class RequestBuffer implements AutoCloseable {
     argumentCapacity = initialArguments;
     this.spares = spares;
     initial = Region.staggered(initialBytes);
-    initialView = initial.view();
     region = initial;
-    view = initialView;
     base = region.address();
     capacity = initialBytes;
   }
@@ -221,16 +209,6 @@ public class RequestBuffer implements AutoCloseable {
     return 8L * argumentCount;
   }
 
-  /**
-   * A view of the next {@code bytes} bytes to fill; call {@link #filled(int)} afterwards. Every
-   * call reuses the same ByteBuffer.
-   */
-  public final ByteBuffer space(int bytes) {
-    growEarly();
-    ensureRoom(bytes);
-    return view.limit(filled + bytes).position(filled);
-  }
-
   /** Appends bytes that have arrived from a client. */
   public final void receive(long address, int bytes) {
     growEarly();
@@ -254,12 +232,6 @@ public class RequestBuffer implements AutoCloseable {
     if (expected > filled && end > capacity) {
       ensureRoom((int) (end - filled));
     }
-  }
-
-  /** Records that {@code bytes} more bytes were written. */
-  public final void filled(int bytes) {
-    assert bytes >= 0 && filled + bytes <= capacity;
-    filled += bytes;
   }
 
   /** Appends bytes from memory. */
@@ -364,7 +336,6 @@ public class RequestBuffer implements AutoCloseable {
     if (region != initial) {
       releaseRegion(region);
       region = initial;
-      view = initialView;
     }
     base = initial.address();
     capacity = (int) initial.bytes();
@@ -489,13 +460,11 @@ public class RequestBuffer implements AutoCloseable {
       releaseRegion(region);
     }
     region = larger;
-    view = larger.view();
     base = larger.address();
     capacity = (int) target;
     if (capacity <= INITIAL_BYTES) {
       initial.close();
       initial = region;
-      initialView = view;
     }
   }
 

@@ -3,6 +3,7 @@ package dev.millrace.engine.recovery;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.memory.Region;
+import dev.millrace.engine.memory.SpareRegions;
 import dev.millrace.engine.protocol.RequestBuffer;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +33,12 @@ public final class StreamBatch extends RequestBuffer {
   private @Nullable IOException failure;
 
   public StreamBatch() {
-    super(BYTES, ARGUMENTS);
+    this(null);
+  }
+
+  /** Creates a batch that grows by the given regions. */
+  public StreamBatch(@Nullable SpareRegions spares) {
+    super(BYTES, ARGUMENTS, spares);
   }
 
   /**

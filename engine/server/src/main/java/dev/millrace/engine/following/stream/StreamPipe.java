@@ -3,6 +3,7 @@ package dev.millrace.engine.following.stream;
 import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.memory.MemoryRefusedError;
+import dev.millrace.engine.memory.SpareRegions;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.RecentCommands;
 import dev.millrace.engine.protocol.Request;
@@ -12,7 +13,6 @@ import dev.millrace.engine.recovery.StreamBatch;
 import dev.millrace.engine.recovery.TransactionHead;
 import java.io.IOException;
 import java.util.ArrayDeque;
-import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +29,10 @@ import org.jspecify.annotations.Nullable;
  * calls the other methods, and finally {@link #discard}.
  */
 public final class StreamPipe implements MasterLink.StreamSink {
-  static final int BATCHES_MAX = 8;
+  static final int BATCHES_MAX = 16;
+
+  /** A batch with long values counts once for each so many bytes. */
+  static final int WEIGHT_BYTES = 512 << 10;
 
   /**
    * A batch that has held more commands is not reused, because its index stays on the Java heap.
@@ -53,12 +56,13 @@ public final class StreamPipe implements MasterLink.StreamSink {
   private final CommandCheck check;
   private final Runnable onReady;
   private final Semaphore room = new Semaphore(BATCHES_MAX);
+  private final SpareRegions spares = new SpareRegions();
 
   // Reading thread only. The first "checked" commands of the current batch are valid, and the first
   // "whole" ones are not part of an open transaction.
   private final RequestDecoder decoder;
   private final Request request = new Request();
-  private @Nullable StreamBatch current = new StreamBatch();
+  private @Nullable StreamBatch current = new StreamBatch(spares);
   private @Nullable TransactionHead head;
   private int checked;
   private int whole;
@@ -100,7 +104,7 @@ public final class StreamPipe implements MasterLink.StreamSink {
       if (whole == 0) {
         if (checked > 0 && batch.filled() >= PIECE_BYTES) {
           moveToHead(batch);
-        } else if (batch.filled() >= PIECE_BYTES) {
+        } else {
           // Growing step by step would copy a large value several times, and the last copies take
           // so long that each end of the link could take the other for dead.
           batch.reserveExpected(MasterLink.CHUNK_BYTES);
@@ -166,14 +170,17 @@ public final class StreamPipe implements MasterLink.StreamSink {
 
   /** Begins the next batch with the incomplete command or transaction, which is decoded again. */
   private StreamBatch continuationOf(StreamBatch batch, int commands) {
-    StreamBatch next = Objects.requireNonNullElseGet(pollFree(), StreamBatch::new);
+    StreamBatch next = pollFree();
+    if (next == null) {
+      next = new StreamBatch(spares);
+    }
     int from = batch.positionAfter(commands);
     next.append(batch.base() + from, batch.filled() - from);
     return next;
   }
 
   private static int weightOf(StreamBatch batch) {
-    return Math.clamp(batch.bytes() / MasterLink.CHUNK_BYTES, 1, BATCHES_MAX);
+    return Math.clamp(batch.bytes() / WEIGHT_BYTES, 1, BATCHES_MAX);
   }
 
   private synchronized @Nullable StreamBatch pollFree() {
@@ -200,6 +207,7 @@ public final class StreamPipe implements MasterLink.StreamSink {
       head = null;
     }
     check.close();
+    spares.close();
   }
 
   /** The oldest waiting batch, or null. */
@@ -247,5 +255,6 @@ public final class StreamPipe implements MasterLink.StreamSink {
     ready.clear();
     free.forEach(StreamBatch::close);
     free.clear();
+    spares.close();
   }
 }

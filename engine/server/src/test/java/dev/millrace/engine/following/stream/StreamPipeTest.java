@@ -143,7 +143,8 @@ class StreamPipeTest {
 
   @Test
   void l7_oneLargeCommandShouldBlockTheReaderUntilThePipeIsDiscarded() throws Exception {
-    write(CommandRunner.encode("NOTE", "x".repeat(1 << 20)));
+    write(
+        CommandRunner.encode("NOTE", "x".repeat(StreamPipe.BATCHES_MAX * StreamPipe.WEIGHT_BYTES)));
     FutureTask<Boolean> next = blockedWrite();
     pipe.discard();
     assertThat(next.get()).isTrue();
