@@ -14,6 +14,9 @@ import java.util.function.LongSupplier;
  * <p>Thread-safe.
  */
 final class TransferRate {
+  /** Replicas that catch up keep one in so many bytes of the rate limit. */
+  private static final int CATCH_UP_SHARE_DIVISOR = 10;
+
   private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int VERIFY_COST_DIVISOR = 4;
 
@@ -44,7 +47,7 @@ final class TransferRate {
    */
   long step(long bytes, int transfers) {
     long rate = limit.bytesIn(SECOND_NANOS);
-    long share = rate / TurnQueue.CATCH_UP_SHARE_DIVISOR / Math.max(1, transfers);
+    long share = rate / CATCH_UP_SHARE_DIVISOR / Math.max(1, transfers);
     return rate == 0 ? bytes : Math.clamp(share, 1, limit.step(bytes));
   }
 
@@ -65,7 +68,7 @@ final class TransferRate {
 
   /** Counts the bytes of any other replica, and returns the nanoseconds that it must wait. */
   long charge(long bytes) {
-    return limit.charge(bytes + takeDebt(bytes * (TurnQueue.CATCH_UP_SHARE_DIVISOR - 1)));
+    return limit.charge(bytes + takeDebt(bytes * (CATCH_UP_SHARE_DIVISOR - 1)));
   }
 
   private synchronized long takeDebt(long bytesMax) {

@@ -2,55 +2,66 @@ package dev.millrace.engine.replication.transfer;
 
 import dev.millrace.aof.ThreadPriority;
 import dev.millrace.backlog.Environment;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Lets any number of transfers take turns on a few threads. A transfer is in one place at a time:
- * in the {@link TurnQueue}, on a thread, or among the {@link WaitingTransfers}, where it holds no
+ * in a {@link TurnQueue}, on a thread, or among the {@link WaitingTransfers}, where it holds no
  * thread.
+ *
+ * <p>Replicas that are current have threads of their own, which rank with those that serve clients.
+ * Otherwise a master that is short of CPU time would accept more than it sends.
  *
  * <p>Thread-safe.
  */
 final class TransferScheduler implements AutoCloseable {
   /** More than the cores of a small machine, because a turn may wait for the disk. */
-  static final int THREADS_MIN = 4;
+  private static final int THREADS_MIN = 4;
 
   private static final int THREADS_MAX = 16;
 
-  /** Transfer threads yield to the executor and the event loops, but are never starved. */
+  /** A thread for replicas that catch up gets about a tenth of another thread's CPU time. */
   private static final int NICE = 10;
 
-  private final int threadsMax;
-  private final ExecutorService threads;
+  private final TurnQueue current;
+  private final TurnQueue catchingUp;
   private final WaitingTransfers waiting;
   private final AtomicInteger unfinished = new AtomicInteger();
-
-  // Guarded by this.
-  private final TurnQueue ready;
-  private int busyThreads;
+  private final AtomicInteger threadNumber = new AtomicInteger();
+  private volatile boolean isClosed;
 
   /** Threads start on demand. */
   TransferScheduler(Environment environment) {
-    AtomicInteger number = new AtomicInteger();
-    this.threadsMax = Math.clamp(environment.cores(), THREADS_MIN, THREADS_MAX);
-    this.ready = new TurnQueue(threadsMax);
-    this.threads =
-        environment.newPool(
-            threadsMax,
-            new LinkedBlockingQueue<>(),
-            work ->
-                ThreadPriority.newLowPriorityThread(
-                    environment, "transfer-" + number.incrementAndGet(), NICE, work));
-    this.waiting = new WaitingTransfers(environment, this);
+    current = newQueue(environment, work -> environment.newThread(nextName(), work));
+    catchingUp =
+        newQueue(
+            environment,
+            work -> ThreadPriority.newLowPriorityThread(environment, nextName(), NICE, work));
+    waiting = new WaitingTransfers(environment, this);
+  }
+
+  private TurnQueue newQueue(Environment environment, ThreadFactory factory) {
+    int threads = Math.clamp(environment.cores(), THREADS_MIN, THREADS_MAX);
+    return new TurnQueue(
+        environment.newPool(threads, new LinkedBlockingQueue<>(), factory),
+        threads,
+        this::giveTurn);
+  }
+
+  private String nextName() {
+    return "transfer-" + threadNumber.incrementAndGet();
   }
 
   void start(TurnTaker transfer) {
     unfinished.incrementAndGet();
-    makeReady(transfer);
+    try {
+      waiting.start();
+      queueOf(transfer).add(transfer);
+    } catch (OutOfMemoryError e) {
+      cancelWithoutThread(transfer, e);
+    }
   }
 
   /** The number of transfers that have not ended. */
@@ -59,27 +70,8 @@ final class TransferScheduler implements AutoCloseable {
   }
 
   void makeReady(TurnTaker transfer) {
-    synchronized (this) {
-      ready.add(transfer);
-      if (busyThreads == threadsMax || !ready.hasTurn()) {
-        return;
-      }
-      busyThreads++;
-    }
     try {
-      threads.execute(this::giveTurns);
-    } catch (RejectedExecutionException stopping) {
-      giveTurns();
-    } catch (OutOfMemoryError e) {
-      if (withdraw(transfer)) {
-        cancelWithoutThread(transfer, e);
-      }
-    }
-  }
-
-  private void makeWait(TurnTaker transfer, Wait wait) {
-    try {
-      waiting.add(transfer, wait);
+      queueOf(transfer).add(transfer);
     } catch (OutOfMemoryError e) {
       cancelWithoutThread(transfer, e);
     }
@@ -90,50 +82,37 @@ final class TransferScheduler implements AutoCloseable {
     unfinished.decrementAndGet();
   }
 
-  /** Gives up a thread that did not start. Returns true if no other would serve the transfer. */
-  private synchronized boolean withdraw(TurnTaker transfer) {
-    busyThreads--;
-    return busyThreads == 0 && ready.remove(transfer);
-  }
-
-  private void giveTurns() {
-    for (TurnTaker transfer = beginTurn(); transfer != null; transfer = beginTurn()) {
-      Wait wait = giveTurn(transfer);
-      synchronized (this) {
-        ready.endTurn(transfer);
-        if (wait instanceof Wait.None) {
-          ready.add(transfer);
-        }
-      }
-      if (wait instanceof Wait.Ended) {
-        unfinished.decrementAndGet();
-      } else if (!(wait instanceof Wait.None)) {
-        makeWait(transfer, wait);
-      }
-    }
-  }
-
-  private Wait giveTurn(TurnTaker transfer) {
-    if (threads.isShutdown()) {
+  /** Returns whether the transfer is ready for another turn in the same queue. */
+  private boolean giveTurn(TurnQueue queue, TurnTaker transfer) {
+    Wait wait = Wait.ENDED;
+    if (isClosed) {
       transfer.cancel("the server is shutting down");
-      return Wait.ENDED;
+    } else {
+      wait = transfer.takeTurn();
     }
-    return transfer.takeTurn();
+    if (wait instanceof Wait.Ended) {
+      unfinished.decrementAndGet();
+    } else if (queue != queueOf(transfer)) {
+      // A thread that this one started for the other queue would inherit its priority.
+      waiting.add(transfer, new Wait.Time(0));
+    } else if (wait instanceof Wait.None) {
+      return true;
+    } else {
+      waiting.add(transfer, wait);
+    }
+    return false;
   }
 
-  /** Returns the transfer whose turn it is. Null frees the thread. */
-  private synchronized @Nullable TurnTaker beginTurn() {
-    TurnTaker next = ready.beginTurn();
-    if (next == null) {
-      busyThreads--;
-    }
-    return next;
+  private TurnQueue queueOf(TurnTaker transfer) {
+    return transfer.isInSync() ? current : catchingUp;
   }
 
   /** Cancels every transfer, without waiting for a turn that is reading a file. */
   @Override
   public void close() {
-    threads.shutdown();
+    isClosed = true;
+    current.shutdown();
+    catchingUp.shutdown();
     waiting.close();
   }
 }

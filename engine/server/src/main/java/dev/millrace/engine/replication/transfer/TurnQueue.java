@@ -1,65 +1,86 @@
 package dev.millrace.engine.replication.transfer;
 
 import java.util.ArrayDeque;
-import java.util.HashSet;
-import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transfers that are ready for a turn. Those of in-sync replicas go first, except that the
- * others get at least every tenth turn, so that none times out. Within each group, transfers take
- * turns in order. The others never get the last thread, because a turn at a cold disk is long.
+ * The transfers of one priority that are ready, and the threads on which they take turns in order.
  *
- * <p>Guarded by: its {@link TransferScheduler}.
+ * <p>Thread-safe.
  */
 final class TurnQueue {
-  /** Replicas that catch up keep one in so many turns, and bytes of the rate limit. */
-  static final int CATCH_UP_SHARE_DIVISOR = 10;
+  private final ExecutorService threads;
+  private final int threadsMax;
+  private final BiPredicate<TurnQueue, TurnTaker> turn;
 
-  private final ArrayDeque<TurnTaker> inSync = new ArrayDeque<>();
-  private final ArrayDeque<TurnTaker> others = new ArrayDeque<>();
+  // Guarded by this.
+  private final ArrayDeque<TurnTaker> ready = new ArrayDeque<>();
+  private int busyThreads;
 
-  private final Set<TurnTaker> othersInTurn = new HashSet<>();
-  private final int othersInTurnMax;
-
-  /** The turns that have overtaken the first of {@link #others}. */
-  private int overtakes;
-
-  TurnQueue(int threads) {
-    othersInTurnMax = threads - 1;
+  /**
+   * Creates an empty queue.
+   *
+   * @param turn gives a transfer one turn, and returns whether it is to be queued here again
+   */
+  TurnQueue(ExecutorService threads, int threadsMax, BiPredicate<TurnQueue, TurnTaker> turn) {
+    this.threads = threads;
+    this.threadsMax = threadsMax;
+    this.turn = turn;
   }
 
+  /**
+   * Queues a transfer.
+   *
+   * @throws OutOfMemoryError if no thread runs and none can start; the transfer is then not queued
+   */
   void add(TurnTaker transfer) {
-    (transfer.isInSync() ? inSync : others).add(transfer);
-  }
-
-  boolean remove(TurnTaker transfer) {
-    return inSync.remove(transfer) || others.remove(transfer);
-  }
-
-  boolean hasTurn() {
-    return !inSync.isEmpty() || mayStartOther();
-  }
-
-  private boolean mayStartOther() {
-    return !others.isEmpty() && othersInTurn.size() < othersInTurnMax;
-  }
-
-  /** Returns the transfer whose turn it is, or null. Call {@link #endTurn} after that turn. */
-  @Nullable TurnTaker beginTurn() {
-    if (!mayStartOther()) {
-      return inSync.poll();
+    synchronized (this) {
+      ready.add(transfer);
+      if (busyThreads == threadsMax) {
+        return;
+      }
+      busyThreads++;
     }
-    if (inSync.isEmpty() || overtakes == CATCH_UP_SHARE_DIVISOR - 1) {
-      overtakes = 0;
-      othersInTurn.add(others.element());
-      return others.remove();
+    try {
+      threads.execute(this::giveTurns);
+    } catch (RejectedExecutionException stopping) {
+      giveTurns();
+    } catch (OutOfMemoryError e) {
+      if (withdraw(transfer)) {
+        throw e;
+      }
     }
-    overtakes++;
-    return inSync.remove();
   }
 
-  void endTurn(TurnTaker transfer) {
-    othersInTurn.remove(transfer);
+  /** Gives up a thread that did not start. Returns true if no other would serve the transfer. */
+  private synchronized boolean withdraw(TurnTaker transfer) {
+    busyThreads--;
+    return busyThreads == 0 && ready.remove(transfer);
+  }
+
+  private void giveTurns() {
+    TurnTaker transfer = next(null);
+    while (transfer != null) {
+      transfer = next(turn.test(this, transfer) ? transfer : null);
+    }
+  }
+
+  /** Returns the transfer whose turn it is. Null frees the thread. */
+  private synchronized @Nullable TurnTaker next(@Nullable TurnTaker queuedAgain) {
+    if (queuedAgain != null) {
+      ready.add(queuedAgain);
+    }
+    TurnTaker next = ready.poll();
+    if (next == null) {
+      busyThreads--;
+    }
+    return next;
+  }
+
+  void shutdown() {
+    threads.shutdown();
   }
 }

@@ -53,6 +53,15 @@ final class WaitingTransfers implements AutoCloseable {
     this.scheduler = scheduler;
   }
 
+  /** Starts the watching thread, if needed. It inherits the caller's priority, and passes it on. */
+  synchronized void start() {
+    if (state == State.NOT_STARTED) {
+      thread = environment.newThread("transfer-wait", this::watch);
+      thread.start();
+      state = State.WATCHING;
+    }
+  }
+
   void add(TurnTaker transfer, Wait wait) {
     long nanos = wait instanceof Wait.Time time ? time.nanos() : Wait.NANOS_MAX;
     Waiter waiter =
@@ -90,11 +99,7 @@ final class WaitingTransfers implements AutoCloseable {
       return false;
     }
 
-    if (state == State.NOT_STARTED) {
-      thread = environment.newThread("transfer-wait", this::watch);
-      thread.start();
-      state = State.WATCHING;
-    } else if (waiter.reason instanceof Wait.Socket || waiter.deadlineNanos - wakesAtNanos < 0) {
+    if (waiter.reason instanceof Wait.Socket || waiter.deadlineNanos - wakesAtNanos < 0) {
       wake();
     }
     waiters.put(waiter.transfer, waiter);
