@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,11 +19,13 @@ final class BackgroundSync {
   private final JournalHealth health;
   private final Executor thread;
   private final Runnable task = this::runScheduled;
-  private final DiskStep cycle;
+  private final DiskStep step;
   private final AtomicBoolean scheduled = new AtomicBoolean();
-  private final ReentrantLock cycleLock = new ReentrantLock();
 
-  // Guarded by cycleLock.
+  /** Fair, so that a waiting journal gets its turn after the running step. */
+  private final ReentrantLock stepLock = new ReentrantLock(true);
+
+  // Guarded by stepLock.
   private boolean closed;
 
   private volatile @Nullable Throwable failure;
@@ -31,7 +34,7 @@ final class BackgroundSync {
     this.syncer = syncer;
     this.health = health;
     this.thread = thread;
-    this.cycle = syncer::complete;
+    this.step = syncer::runStep;
   }
 
   /** Schedules a sync cycle that begins after this call, without waiting for the cycle. */
@@ -44,25 +47,42 @@ final class BackgroundSync {
   private void runScheduled() {
     // Clear the flag before the cycle collects requests, so a later request schedules a new cycle.
     scheduled.set(false);
-    runCycle();
+    runCycle(() -> false);
   }
 
-  private void runCycle() {
-    cycleLock.lock();
-    try {
-      if (!closed && failure == null) {
-        health.runWithRetry(cycle);
+  /** Completes the running cycle and a new one, unless the condition holds between two steps. */
+  private void runCycle(BooleanSupplier isEnough) {
+    boolean hasPlanned = false;
+    while (true) {
+      stepLock.lock();
+      try {
+        if (closed || failure != null || isEnough.getAsBoolean()) {
+          return;
+        }
+        if (!syncer.hasSteps()) {
+          if (hasPlanned) {
+            return;
+          }
+          syncer.planCycle();
+          hasPlanned = true;
+        }
+        health.runWithRetry(step);
+      } catch (IOException | RuntimeException | Error e) {
+        failure = e;
+      } finally {
+        stepLock.unlock();
       }
-    } catch (IOException | RuntimeException | Error e) {
-      failure = e;
-    } finally {
-      cycleLock.unlock();
     }
   }
 
   /** Runs a sync cycle on the calling thread, so that all pending requests are done on return. */
   void complete() throws IOException {
-    runCycle();
+    completeUntil(() -> false);
+  }
+
+  /** Like {@link #complete}, but returns as soon as the condition holds after a step. */
+  void completeUntil(BooleanSupplier isEnough) throws IOException {
+    runCycle(isEnough);
     throwIfFailed();
   }
 
@@ -75,14 +95,14 @@ final class BackgroundSync {
     }
   }
 
-  /** Waits for the running cycle, prevents further cycles, and closes the files. */
+  /** Waits for the running step, prevents further steps, and closes the files. */
   void close() {
-    cycleLock.lock();
+    stepLock.lock();
     try {
       closed = true;
       syncer.close();
     } finally {
-      cycleLock.unlock();
+      stepLock.unlock();
     }
   }
 }

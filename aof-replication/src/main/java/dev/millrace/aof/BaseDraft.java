@@ -35,6 +35,13 @@ public final class BaseDraft implements WritableByteChannel {
 
   private static final long CHECK_EVERY_BYTES = 1L << 20;
 
+  /**
+   * How far the file may be ahead of the disk: as far as a segment of the default size, so that
+   * they share a slow disk evenly. Fsyncs would bound that too, but one can take seconds, and
+   * writers wait for a snapshot that stands still.
+   */
+  private static final long IN_FLIGHT_BYTES_MAX = 4L << 20;
+
   private final SegmentedLog log;
   private final long offset;
   private final Pin pin;
@@ -48,6 +55,11 @@ public final class BaseDraft implements WritableByteChannel {
   private volatile long position;
   private volatile boolean done;
   private volatile @Nullable FileStamp stamp;
+
+  private long writtenBack;
+
+  /** The journal may write up to this offset before it asks for the free space again. */
+  private long roomUpTo;
 
   /**
    * Creates the temporary file for a base snapshot.
@@ -113,7 +125,12 @@ public final class BaseDraft implements WritableByteChannel {
    *     snapshot's offset
    */
   boolean isShortOfSpace(long written) throws IOException {
-    return !done && written >= offset && log.store().usableBytes() < missingBytes();
+    if (done || written < Math.max(offset, roomUpTo)) {
+      return false;
+    }
+    long spareBytes = log.store().usableBytes() - missingBytes();
+    roomUpTo = written + Math.min(spareBytes, CHECK_EVERY_BYTES);
+    return spareBytes < 0;
   }
 
   /**
@@ -173,6 +190,10 @@ public final class BaseDraft implements WritableByteChannel {
     crc.update(duplicate);
     position = at + n;
     openFile().writeBehind(at, at + n);
+    if (position - writtenBack >= IN_FLIGHT_BYTES_MAX + CHECK_EVERY_BYTES) {
+      openFile().writeBack(writtenBack, position - IN_FLIGHT_BYTES_MAX);
+      writtenBack = position - IN_FLIGHT_BYTES_MAX;
+    }
     return n;
   }
 

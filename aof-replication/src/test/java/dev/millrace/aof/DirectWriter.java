@@ -44,7 +44,15 @@ final class DirectWriter {
   }
 
   void complete() throws IOException {
-    deferred.syncer().complete();
+    runSteps();
+    deferred.syncer().planCycle();
+    runSteps();
+  }
+
+  private void runSteps() throws IOException {
+    while (deferred.syncer().hasSteps()) {
+      deferred.syncer().runStep();
+    }
   }
 
   void abandon() {

@@ -177,11 +177,49 @@ class SlowFsyncTest {
   @Test
   void l7_shouldBlockWhenTooManySegmentsAwaitFsync() throws Exception {
     fill(Journal.UNSYNCED_SEGMENTS_MAX + 1);
-    assertThat(log.durableOffset()).isZero();
+    assertThat(log.fsyncs().count()).isZero();
 
     control(StreamEvent.Kind.ROLL, "");
 
+    assertThat(log.fsyncs().count()).isOne();
+    runPendingFsyncs();
     assertThat(log.durableOffset()).isEqualTo(stream.end());
+  }
+
+  @Test
+  void l7_beyondThatLimitEachNewSegmentShouldWaitForOneFsync() throws Exception {
+    fill(Journal.UNSYNCED_SEGMENTS_MAX + 2);
+    int before = store.syncs;
+
+    fill(5);
+
+    assertThat(store.syncs - before).isEqualTo(5);
+  }
+
+  @Test
+  void l2_anFsyncedSegmentShouldSurviveAPowerCutBeforeItIsListed() throws Exception {
+    fill(Journal.UNSYNCED_SEGMENTS_MAX + 5);
+    long fsynced = log.segments().get(3).range().end();
+
+    for (int seed = 0; seed < 20; seed++) {
+      MemoryStore disk = store.afterPowerCut(new SplittableRandom(seed));
+      try (SegmentedLog recovered =
+          LogFixture.open(disk, new MemoryLedger(List.of()), LogFixture.OPTIONS)) {
+        assertThat(recovered.writtenOffset()).isGreaterThanOrEqualTo(fsynced);
+      }
+    }
+  }
+
+  @Test
+  void l7_aLargeSegmentShouldLetTheJournalGoOnWhileItIsWrittenBack() throws Exception {
+    append(stream.add(TestStream.command("SET", "k", "v".repeat(4 << 20))));
+    int before = store.syncs;
+
+    fill(Journal.UNSYNCED_SEGMENTS_MAX + 1);
+
+    assertThat(store.syncs).isEqualTo(before);
+    fill(1);
+    assertThat(store.syncs).isGreaterThan(before);
   }
 
   @Test

@@ -4,6 +4,7 @@ import dev.millrace.backlog.SystemCall;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Raw file descriptors via open(2), dup(2) and close(2). sendfile needs the descriptor number,
@@ -15,6 +16,9 @@ final class Descriptors {
   private static final int F_DUPFD_CLOEXEC = 1030;
   private static final int MFD_CLOEXEC = 1;
   private static final int SYNC_FILE_RANGE_WRITE = 2;
+  private static final int SYNC_FILE_RANGE_WRITE_AND_WAIT = 7;
+  private static final int EIO = 5;
+  private static final int ENOSPC = 28;
 
   private static final SystemCall OPEN = SystemCall.returningInt("open");
   private static final SystemCall FCNTL = SystemCall.returningInt("fcntl");
@@ -83,6 +87,13 @@ final class Descriptors {
   /** Starts writing a range's dirty pages to disk. The next fsync reports any error. */
   static void startWriteback(int descriptor, long position, long bytes) {
     long _ = Writeback.START.call(descriptor, position, bytes, SYNC_FILE_RANGE_WRITE, 0, 0);
+  }
+
+  /** Writes a range's dirty pages to disk. Returns the error if that has lost data, else null. */
+  static @Nullable String awaitWriteback(int descriptor, long position, long bytes) {
+    long result =
+        Writeback.START.call(descriptor, position, bytes, SYNC_FILE_RANGE_WRITE_AND_WAIT, 0, 0);
+    return result == -EIO || result == -ENOSPC ? SystemCall.describe(result) : null;
   }
 
   /** Holder that binds sync_file_range lazily, because a start does not need it. */

@@ -16,6 +16,7 @@ import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A file accessed by positional reads and writes.
@@ -33,6 +34,10 @@ public final class FileSegmentFile implements SegmentFile {
   private final OpenOption[] options;
   private final Write write = new Write();
   private volatile FileChannel channel;
+
+  /** Once the kernel has reported an error, a channel that is reopened later does not see it. */
+  private volatile @Nullable String writeBackError;
+
   private int descriptor = -1;
   private boolean closed;
 
@@ -100,6 +105,11 @@ public final class FileSegmentFile implements SegmentFile {
     try {
       // fdatasync(2): flushes the data and file length, but not timestamps.
       used.force(false);
+      String error = writeBackError;
+      writeBackError = null;
+      if (error != null) {
+        throw new IOException(error);
+      }
     } catch (ClosedChannelException e) {
       interrupted |= Thread.interrupted();
       reopen(used);
@@ -122,6 +132,17 @@ public final class FileSegmentFile implements SegmentFile {
     if (start < end && path.getFileSystem().equals(FileSystems.getDefault())) {
       try {
         Descriptors.startWriteback(descriptor(), start, end - start);
+      } catch (IOException e) {
+        // Without a descriptor, the fsync writes these bytes too.
+      }
+    }
+  }
+
+  @Override
+  public void writeBack(long from, long to) {
+    if (writeBackError == null && path.getFileSystem().equals(FileSystems.getDefault())) {
+      try {
+        writeBackError = Descriptors.awaitWriteback(descriptor(), from, to - from);
       } catch (IOException e) {
         // Without a descriptor, the fsync writes these bytes too.
       }

@@ -45,6 +45,12 @@ public interface SegmentFile extends Closeable {
    */
   default void writeBehind(long from, long to) {}
 
+  /**
+   * Does a part of the next fsync's work, and returns when the disk has taken that range. It is not
+   * durable before the fsync, which also reports any error.
+   */
+  default void writeBack(long from, long to) {}
+
   /** Truncates the file to {@code size} bytes. */
   void truncate(long size) throws IOException;
 

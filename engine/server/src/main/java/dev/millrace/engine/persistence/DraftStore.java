@@ -26,12 +26,6 @@ public final class DraftStore implements SnapshotStore {
     void adopt(BaseDraft draft) throws IOException;
   }
 
-  /**
-   * A draft starts its own writeback, so fsyncs can be rare. In a write peak, each one waits behind
-   * the segments.
-   */
-  private static final long UNSYNCED_BYTES_MAX = 32 << 20;
-
   private final Opener opener;
   private @Nullable BaseDraft draft;
 
@@ -57,7 +51,8 @@ public final class DraftStore implements SnapshotStore {
 
       @Override
       public long unsyncedBytesMax() {
-        return UNSYNCED_BYTES_MAX;
+        // A draft keeps to the pace of the disk by itself.
+        return Long.MAX_VALUE;
       }
 
       @Override
