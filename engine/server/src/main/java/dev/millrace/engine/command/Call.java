@@ -291,13 +291,13 @@ public final class Call {
    */
   public Effects effect(int argc) {
     replaced = true;
-    return effects.command(client.database(), argc);
+    return effects.command(client.database(), argc, request);
   }
 
   /** Like {@link #effect(int)}, for a command that applies to the given database. */
   public Effects effect(Database database, int argc) {
     replaced = true;
-    return effects.command(database.index(), argc);
+    return effects.command(database.index(), argc, request);
   }
 
   /**

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * and are appended to the replication stream when the command or transaction ends.
  *
  * <p>If a command is propagated unchanged, only the address of its request is stored, which saves a
- * copy. Other effects are encoded into a buffer.
+ * copy. Other effects are encoded into a buffer, apart from long arguments of the request.
  *
  * <p>Multiple effects are wrapped in MULTI/EXEC, so that a replica applies them atomically. The
  * exception is the DELs for expired keys that SCAN or RANDOMKEY finds, which need not be atomic.
@@ -30,10 +30,16 @@ public final class Effects implements AutoCloseable {
   private static final int SCRATCH_BYTES = 64 * 1024;
   private static final int SCRATCH_BYTES_KEPT = 1024 * 1024;
 
+  /** Shorter arguments are copied, because that is faster than appending a command in pieces. */
+  static final int INSERT_BYTES_MIN = 8 * 1024;
+
   /** Receives the commands to propagate when a command or transaction ends. */
   public interface Sink {
     /** Appends one command's bytes, which act on database {@code database}. */
     void append(int database, long address, long bytes);
+
+    /** The same for a command in pieces, given as pairs of an address and a length. */
+    void append(int database, Longs pieces);
   }
 
   private static final byte[] MULTI = "*1\r\n$5\r\nMULTI\r\n".getBytes(StandardCharsets.US_ASCII);
@@ -58,6 +64,13 @@ public final class Effects implements AutoCloseable {
   private final Longs location = new Longs();
   private final Longs length = new Longs();
 
+  private final Inserts inserts = new Inserts();
+
+  // The raw request that the last command is made from. Like an unchanged request, it stays where
+  // it is until the commands are flushed.
+  private long requestStart;
+  private long requestEnd;
+
   public Effects() {
     Memory.put(constants.address(), MULTI, 0, MULTI.length);
     Memory.put(constants.address() + 32, EXEC, 0, EXEC.length);
@@ -77,6 +90,7 @@ public final class Effects implements AutoCloseable {
       database.truncate(mark);
       location.truncate(mark);
       length.truncate(mark);
+      inserts.truncate(mark);
     }
   }
 
@@ -131,16 +145,43 @@ public final class Effects implements AutoCloseable {
     if (discards) {
       return this;
     }
+    requestEnd = 0;
     add(databaseIndex, ~scratchUsed, 0);
     writtenUpTo(header(reserve(HEADER_BYTES_MAX), '*', argc));
     return this;
   }
 
+  /** Like {@link #command(int, int)}, for a command that may repeat arguments of a request. */
+  public Effects command(int databaseIndex, int argc, Request request) {
+    command(databaseIndex, argc);
+    requestStart = request.wireAddress();
+    requestEnd = requestStart + request.wireLength();
+    return this;
+  }
+
   public Effects argument(long address, long bytes) {
-    if (!discards) {
+    if (discards) {
+      return this;
+    }
+    if (isLongPartOfRequest(address, bytes)) {
+      long content = header(reserve(HEADER_BYTES_MAX + CRLF_BYTES), '$', bytes);
+      writtenUpTo(content);
+      insert(address, bytes);
+      Memory.putShort(content, CRLF);
+      writtenUpTo(content + CRLF_BYTES);
+    } else {
       Memory.copy(address, openArgument(bytes), bytes);
     }
     return this;
+  }
+
+  private boolean isLongPartOfRequest(long address, long bytes) {
+    return bytes >= INSERT_BYTES_MIN && address >= requestStart && address + bytes <= requestEnd;
+  }
+
+  private void insert(long address, long bytes) {
+    int last = count() - 1;
+    inserts.add(last, length.get(last), address, bytes);
   }
 
   /** Adds the request's arguments {@code [from, end)}, which must not include its name. */
@@ -153,11 +194,15 @@ public final class Effects implements AutoCloseable {
     }
     long start = request.address(from - 1) + request.length(from - 1);
     long bytes = request.address(end - 1) + request.length(end - 1) - start;
-    long to = reserve(bytes);
     // The arguments are encoded already. Shifting by a CRLF drops the one before and takes the
     // last.
-    Memory.copy(start + CRLF_BYTES, to, bytes);
-    writtenUpTo(to + bytes);
+    if (isLongPartOfRequest(start + CRLF_BYTES, bytes)) {
+      insert(start + CRLF_BYTES, bytes);
+    } else {
+      long to = reserve(bytes);
+      Memory.copy(start + CRLF_BYTES, to, bytes);
+      writtenUpTo(to + bytes);
+    }
     return this;
   }
 
@@ -278,7 +323,11 @@ public final class Effects implements AutoCloseable {
     for (long i = 0; i < location.size() && !sealed; i++) {
       long at = location.get(i);
       long from = at >= 0 ? at : scratch.address() + ~at;
-      sink.append((int) database.get(i), from, length.get(i));
+      if (inserts.isNextIn(i)) {
+        sink.append((int) database.get(i), inserts.takePieces(i, from, length.get(i)));
+      } else {
+        sink.append((int) database.get(i), from, length.get(i));
+      }
     }
     clear();
   }
@@ -287,6 +336,7 @@ public final class Effects implements AutoCloseable {
     database.clear();
     location.clear();
     length.clear();
+    inserts.clear();
     withoutMulti = false;
     scratchUsed = 0;
     if (scratch.bytes() > SCRATCH_BYTES_KEPT) {
@@ -345,5 +395,6 @@ public final class Effects implements AutoCloseable {
     database.close();
     location.close();
     length.close();
+    inserts.close();
   }
 }

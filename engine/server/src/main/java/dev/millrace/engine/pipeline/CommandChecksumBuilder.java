@@ -1,6 +1,7 @@
 package dev.millrace.engine.pipeline;
 
 import dev.millrace.aof.integrity.CommandChecksum;
+import dev.millrace.engine.memory.Longs;
 import dev.millrace.engine.memory.Memory;
 import java.util.zip.CRC32C;
 
@@ -18,10 +19,14 @@ final class CommandChecksumBuilder {
   private final CRC32C crc = new CRC32C();
 
   byte[] of(long address, long bytes) {
-    for (long done = 0; done < bytes; done += chunk.length) {
-      int length = (int) Math.min(chunk.length, bytes - done);
-      Memory.get(address + done, chunk, 0, length);
-      crc.update(chunk, 0, length);
+    update(address, bytes);
+    return finish();
+  }
+
+  /** For a command in pieces, given as pairs of an address and a length. */
+  byte[] of(Longs pieces) {
+    for (long i = 0; i < pieces.size(); i += 2) {
+      update(pieces.get(i), pieces.get(i + 1));
     }
     return finish();
   }
@@ -31,6 +36,14 @@ final class CommandChecksumBuilder {
       crc.update(part);
     }
     return finish();
+  }
+
+  private void update(long address, long bytes) {
+    for (long done = 0; done < bytes; done += chunk.length) {
+      int length = (int) Math.min(chunk.length, bytes - done);
+      Memory.get(address + done, chunk, 0, length);
+      crc.update(chunk, 0, length);
+    }
   }
 
   private byte[] finish() {

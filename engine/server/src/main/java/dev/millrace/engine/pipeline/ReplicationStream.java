@@ -7,6 +7,7 @@ import dev.millrace.backlog.Check;
 import dev.millrace.backlog.StreamEvent;
 import dev.millrace.backlog.StreamRing;
 import dev.millrace.engine.command.Effects;
+import dev.millrace.engine.memory.Longs;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import java.lang.foreign.MemorySegment;
@@ -199,6 +200,19 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
       backlog.append(checksums.of(address, bytes), 0, CommandChecksum.BYTES);
     }
     appendCommands(address, bytes);
+  }
+
+  @Override
+  public void append(int database, Longs pieces) {
+    if (following) {
+      return;
+    }
+    select(database);
+    backlog.append(checksums.of(pieces), 0, CommandChecksum.BYTES);
+    for (long i = 0; i < pieces.size(); i += 2) {
+      backlog.append(pieces.get(i), pieces.get(i + 1));
+    }
+    writesEnd = offset();
   }
 
   private void appendCommands(long address, long bytes) {

@@ -159,7 +159,7 @@ public final class CommandRunner implements AutoCloseable {
             Environment.SYSTEM,
             call,
             effects,
-            this::record,
+            (JoiningSink) this::record,
             new Statistics(),
             List.of(),
             List.of());

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 class LabeledUnitsTest {
   private final Effects effects = new Effects();
   private final List<String> stream = new ArrayList<>();
+  private final JoiningSink sink = this::append;
 
   @AfterEach
   void close() {
@@ -28,14 +29,14 @@ class LabeledUnitsTest {
     for (String key : keys) {
       effects.command(0, 2).argument("DEL").argument(key);
     }
-    effects.flushTo(this::append);
+    effects.flushTo(sink);
   }
 
   @Test
   void slotMigrationShouldBatchPlainCommandsButKeepTransactionsSeparate() {
     effects.withLabel(
         MigrationLabel.IN,
-        this::append,
+        sink,
         () -> {
           unit("a");
           unit("b");
@@ -52,13 +53,13 @@ class LabeledUnitsTest {
   @Test
   void ordinaryWritesShouldNotBeLabeledAsSlotMigrationEvenAfterAnException() {
     effects.command(0, 2).argument("DEL").argument("before");
-    effects.withLabel(MigrationLabel.OUT, this::append, this::unit);
+    effects.withLabel(MigrationLabel.OUT, sink, this::unit);
     Runnable failing =
         () -> {
           unit("moved");
           throw new IllegalStateException();
         };
-    assertThatThrownBy(() -> effects.withLabel(MigrationLabel.OUT, this::append, failing))
+    assertThatThrownBy(() -> effects.withLabel(MigrationLabel.OUT, sink, failing))
         .isInstanceOf(IllegalStateException.class);
     unit("after");
     assertThat(stream)

@@ -2,20 +2,28 @@ package dev.millrace.engine.pipeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.aof.integrity.CommandChecksum;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.BacklogReader;
 import dev.millrace.backlog.BlockSlice;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.StreamEvent;
 import dev.millrace.backlog.StreamRing;
+import dev.millrace.engine.command.CommandRunner;
 import dev.millrace.engine.command.Effects;
+import dev.millrace.engine.command.JoiningSink;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
+import dev.millrace.engine.protocol.Request;
+import dev.millrace.engine.protocol.RequestBuffer;
+import dev.millrace.engine.protocol.RequestDecoder;
+import dev.millrace.engine.protocol.RequestLimits;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.zip.CRC32C;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -151,6 +159,46 @@ class ReplicationStreamTest {
   }
 
   @Test
+  void l1_aLongArgumentThatStaysInItsRequestShouldGiveTheSameStreamAsACopy() {
+    String first = "a".repeat(9_000);
+    String second = "b".repeat(20_000);
+    byte[] wire = CommandRunner.encode("ANY", first, "short", second);
+    Request request = new Request();
+    try (RequestBuffer buffer = new RequestBuffer();
+        CommandRunner runner = new CommandRunner(1);
+        Effects effects = new Effects()) {
+      buffer.append(wire, 0, wire.length);
+      new RequestDecoder(runner.table(), RequestLimits.ofStream()).decode(buffer, 1);
+      buffer.select(0, request);
+      effects.command(0, 2, request).argument("KEPT").argument(request.address(3), second.length());
+      effects.command(0, 2, request).argument("DROPPED").arguments(request, 1, 2);
+      effects.truncate(1);
+      effects.command(0, 2).argument("DEL").argument("k");
+      effects.command(0, 5, request).argument("BOTH").argument(request.address(1), first.length());
+      effects.argument(7).arguments(request, 2, 4);
+      // Only an argument that was not copied shows a later change.
+      Memory.putByte(request.address(1), (byte) 'A');
+      effects.flushEachTo(stream);
+    }
+    assertThat(streamed())
+        .isEqualTo(
+            SELECT_0
+                + withChecksum("KEPT", second)
+                + "*2\r\n$3\r\nDEL\r\n$1\r\nk\r\n"
+                + withChecksum("BOTH", "A" + first.substring(1), "7", "short", second));
+  }
+
+  private static String withChecksum(Object... command) {
+    byte[] wire = CommandRunner.encode(command);
+    CRC32C crc = new CRC32C();
+    crc.update(wire);
+    byte[] checksum = CommandChecksum.blank();
+    CommandChecksum.fill(checksum, (int) crc.getValue());
+    return new String(checksum, StandardCharsets.ISO_8859_1)
+        + new String(wire, StandardCharsets.ISO_8859_1);
+  }
+
+  @Test
   void propagatedCommandsShouldSurviveBufferGrowth() {
     byte[] value = new byte[300_000];
     java.util.Arrays.fill(value, (byte) 'v');
@@ -158,8 +206,12 @@ class ReplicationStreamTest {
       effects.command(0, 2).argument("DEL").argument("before");
       effects.command(0, 3).argument("SET").argument("k").argument(value);
       StringBuilder all = new StringBuilder();
-      effects.flushTo((database, address, length) ->
-          all.append(new String(Memory.bytes(address, (int) length), StandardCharsets.ISO_8859_1)));
+      effects.flushTo(
+          (JoiningSink)
+              (database, address, length) ->
+                  all.append(
+                      new String(
+                          Memory.bytes(address, (int) length), StandardCharsets.ISO_8859_1)));
       assertThat(all.toString())
           .isEqualTo(
               "*1\r\n$5\r\nMULTI\r\n*2\r\n$3\r\nDEL\r\n$6\r\nbefore\r\n*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$300000\r\n"

@@ -5,9 +5,11 @@ import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.Effects;
+import dev.millrace.engine.command.JoiningSink;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.memory.BlockMover;
+import dev.millrace.engine.memory.Longs;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.pipeline.Dispatcher;
 import dev.millrace.engine.pipeline.Executor;
@@ -66,13 +68,22 @@ public final class Insight {
    * Registers a listener that is called right after each command is propagated to the replication
    * stream.
    */
-  public void afterEffect(Effects.Sink listener) {
+  public void afterEffect(JoiningSink listener) {
     Dispatcher dispatcher = core().dataset().dispatching.serving();
     Effects.Sink stream = get(dispatcher, "sink", Effects.Sink.class);
     Effects.Sink both =
-        (database, address, bytes) -> {
-          stream.append(database, address, bytes);
-          listener.append(database, address, bytes);
+        new Effects.Sink() {
+          @Override
+          public void append(int database, long address, long bytes) {
+            stream.append(database, address, bytes);
+            listener.append(database, address, bytes);
+          }
+
+          @Override
+          public void append(int database, Longs pieces) {
+            stream.append(database, pieces);
+            listener.append(database, pieces);
+          }
         };
     set(dispatcher, "sink", both);
     set(dispatcher.transactions(), "sink", both);
