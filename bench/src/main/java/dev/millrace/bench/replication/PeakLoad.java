@@ -38,6 +38,13 @@ enum PeakLoad {
           (i, draw) ->
               List.of(command("SET", name("document", i, 35), draw.text(4266), "EX", "300")))),
 
+  BLOBS(
+      "values of 200 KB",
+      new Application(
+          2_000,
+          1,
+          (i, draw) ->
+              List.of(command("SET", name("blob", i, 20), draw.noise(200_000), "EX", "300")))),
   SESSIONS(
       "HSET and EXPIRE",
       new Application(

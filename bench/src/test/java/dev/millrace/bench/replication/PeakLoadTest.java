@@ -27,6 +27,7 @@ class PeakLoadTest {
     "EXPIRING, set",
     "CACHE, set",
     "DOCUMENTS, set",
+    "BLOBS, set",
     "SESSIONS, expire",
     "STREAM, xadd",
     "RANKING, zincrby",
