@@ -35,6 +35,16 @@ public final class Effects implements AutoCloseable {
 
   /** Receives the commands to propagate when a command or transaction ends. */
   public interface Sink {
+    /** Propagates nothing. */
+    Sink NONE =
+        new Sink() {
+          @Override
+          public void append(int database, long address, long bytes) {}
+
+          @Override
+          public void append(int database, Longs pieces) {}
+        };
+
     /** Appends one command's bytes, which act on database {@code database}. */
     void append(int database, long address, long bytes);
 

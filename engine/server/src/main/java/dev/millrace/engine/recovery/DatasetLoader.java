@@ -7,6 +7,7 @@ import dev.millrace.aof.zstd.UndecodableException;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.keyspace.ExpiryMode;
@@ -166,7 +167,7 @@ public final class DatasetLoader {
             environment,
             dataset.call,
             dataset.effects,
-            (database, address, bytes) -> {},
+            Effects.Sink.NONE,
             new Statistics(),
             List.of(),
             List.of());
