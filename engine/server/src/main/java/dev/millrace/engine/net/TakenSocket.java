@@ -2,6 +2,7 @@ package dev.millrace.engine.net;
 
 import dev.millrace.backlog.SystemCall;
 import dev.millrace.engine.memory.Region;
+import dev.millrace.engine.replication.transfer.ReplicaSocket;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -22,10 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by: the transfer, on one thread at a time.
  */
-public final class TakenSocket implements AutoCloseable {
-  /** The maximum size of one write. */
-  public static final int COPY_BYTES = 128 * 1024;
-
+public final class TakenSocket implements ReplicaSocket {
   private static final SystemCall CLOSE = SystemCall.returningInt("close");
 
   private final Connection connection;
@@ -44,28 +42,22 @@ public final class TakenSocket implements AutoCloseable {
     return connection;
   }
 
-  /** The bytes that the event loop has sent so far. It also grows during an unfinished write. */
+  @Override
   public long bytesSent() {
     return connection.bytesSent();
   }
 
-  /** Whether a file descriptor is available for writing to the socket directly. */
+  @Override
   public boolean hasDescriptor() {
     return descriptor.isPresent();
   }
 
-  /** The descriptor: non-blocking, and open until {@link #close} even if the client is gone. */
+  @Override
   public int descriptor() {
     return descriptor.orElseThrow();
   }
 
-  /**
-   * Reads part of a file on the calling thread and sends it through the event loop. The previous
-   * write must have completed.
-   *
-   * @return a future for the number of bytes written to the socket; fails if the connection closes
-   * @throws EOFException if the file ends within the range
-   */
+  @Override
   public CompletableFuture<Long> writeFile(FileChannel file, long position, long bytes)
       throws IOException {
     ByteBuffer buffer = buffer().limit((int) Math.min(bytes, COPY_BYTES));
@@ -77,9 +69,7 @@ public final class TakenSocket implements AutoCloseable {
     return write(buffer.flip());
   }
 
-  /**
-   * Like {@link #writeFile}, but copies up to {@link #COPY_BYTES} from a buffer instead of a file.
-   */
+  @Override
   public CompletableFuture<Long> writeBytes(ByteBuffer bytes) {
     return write(buffer().put(bytes).flip());
   }
@@ -115,10 +105,6 @@ public final class TakenSocket implements AutoCloseable {
     return done;
   }
 
-  /**
-   * Gives the socket back to its connection, which may then write again. A second call does
-   * nothing.
-   */
   @Override
   public void close() {
     if (closed) {

@@ -34,21 +34,21 @@ public final class GrowingBase {
   private volatile @Nullable BaseInfo adopted;
   private volatile State state = State.WRITING;
 
-  GrowingBase(SegmentedLog log, long offset, long datasetBytes, boolean hasExpiringFields) {
+  public GrowingBase(SegmentedLog log, long offset, long datasetBytes, boolean hasExpiringFields) {
     this.log = log;
     this.offset = offset;
     this.datasetBytes = datasetBytes;
     this.hasExpiringFields = hasExpiringFields;
   }
 
-  BaseDraft create(long expectedBytes) throws IOException {
+  public BaseDraft create(long expectedBytes) throws IOException {
     BaseDraft created = log.drafts().newBase(offset, expectedBytes);
     draft = created;
     return created;
   }
 
   /** Ends the base; {@code result} is null if it was not written. */
-  void end(@Nullable BaseInfo result) {
+  public void end(@Nullable BaseInfo result) {
     adopted = result;
     state = result == null ? State.ABANDONED : State.ADOPTED;
   }

@@ -12,6 +12,7 @@ import dev.millrace.engine.replication.transfer.BaseFile;
 import dev.millrace.engine.replication.transfer.LinkCompression;
 import dev.millrace.engine.replication.transfer.Transfer;
 import dev.millrace.engine.replication.transfer.TransferTarget;
+import dev.millrace.engine.replication.transfer.ValkeyBase;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
@@ -268,9 +269,9 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   }
 
   private void sendBase(BaseFile base, Replica to, BaseDelivery.Next next) {
-    BaseDelivery.Format format =
-        to.readsValkeyFormat() ? BaseDelivery.Format.VALKEY : BaseDelivery.Format.REDIS;
-    handToTransfer(new BaseDelivery(base, format, next), base.offset());
+    handToTransfer(
+        new BaseDelivery(base, to.readsValkeyFormat() ? ValkeyBase::new : null, next),
+        base.offset());
   }
 
   /**

@@ -3,6 +3,7 @@ package dev.millrace.engine.replication;
 import dev.millrace.aof.SegmentExport;
 import dev.millrace.aof.SegmentOffer;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.format.TimeMark;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.clients.Waiting;
@@ -11,12 +12,15 @@ import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.net.Connection;
+import dev.millrace.engine.recovery.WriteTimesFile;
 import dev.millrace.engine.replication.transfer.SegmentProtocol;
 import dev.millrace.engine.replication.transfer.SegmentTransfer;
+import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -75,15 +79,48 @@ final class SegmentRequests {
     }
     Waiting waiting = Waiting.begin(clients, call);
     receiving.add(connection);
-    new SegmentTransfer(
+    Fetcher fetcher =
+        new Fetcher(
             connection,
+            log,
+            failure -> executor.execute(() -> ended(connection, waiting, failure)));
+    SegmentTransfer transfer =
+        new SegmentTransfer(
+            fetcher,
             log,
             export,
             Math.min(timesUpTo, sharedEnd),
             feeds.threads(),
-            feeds.counters(),
-            failure -> executor.execute(() -> ended(connection, waiting, failure)))
-        .start();
+            feeds.counters());
+    var _ = connection.takeSocket().whenComplete((taken, _) -> transfer.start(taken));
+  }
+
+  private record Fetcher(Connection connection, SegmentedLog log, Consumer<@Nullable String> onEnd)
+      implements SegmentTransfer.Receiver {
+    @Override
+    public List<TimeMark> times(long fromOffset, int marksMax) throws IOException {
+      return new WriteTimesFile(log.directory()).read(fromOffset, marksMax);
+    }
+
+    @Override
+    public void ended(@Nullable String failure) {
+      onEnd.accept(failure);
+    }
+
+    @Override
+    public boolean isInSync() {
+      return false;
+    }
+
+    @Override
+    public long bytesReceived() {
+      return connection.bytesRead();
+    }
+
+    @Override
+    public boolean isClosed() {
+      return !connection.isOpen() || connection.isClosing();
+    }
   }
 
   private void ended(Connection connection, Waiting waiting, @Nullable String failure) {

@@ -1,14 +1,16 @@
 package dev.millrace.engine.replication.transfer;
 
-/** A base, and how one connection gets it. */
-public record BaseDelivery(BaseFile file, Format format, Next next) {
-  /** The RDB format that the replica reads. */
-  public enum Format {
-    REDIS,
-    /** Valkey 9 or later, for which {@link ValkeyBase} may have to convert the RDB. */
-    VALKEY
-  }
+import dev.millrace.aof.files.SegmentFile;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
+/**
+ * A base, and how one connection gets it.
+ *
+ * @param conversion null if the replica reads the base as it is stored
+ */
+public record BaseDelivery(
+    BaseFile file, @Nullable Function<SegmentFile, BaseConversion> conversion, Next next) {
   /** What follows the base on its connection. */
   public enum Next {
     STREAM,

@@ -9,6 +9,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +36,7 @@ final class BaseTransfer implements Closeable {
   }
 
   private final BaseFile base;
-  private final BaseDelivery.Format format;
+  private final @Nullable Function<SegmentFile, BaseConversion> newConversion;
   private final TransferSocket socket;
   private final TransferTarget target;
   private final ReplicationCounters counters;
@@ -49,7 +50,7 @@ final class BaseTransfer implements Closeable {
   private final String mark;
   private Stage stage;
   private @Nullable SegmentFile file;
-  private @Nullable ValkeyBase forValkey;
+  private @Nullable BaseConversion conversion;
   private long position;
 
   /** The RDB's length, or how far it may be sent without asking {@link #growing} again. */
@@ -63,7 +64,7 @@ final class BaseTransfer implements Closeable {
       TransferTarget target,
       ReplicationCounters counters) {
     this.base = delivery.file();
-    this.format = delivery.format();
+    this.newConversion = delivery.conversion();
     this.socket = socket;
     this.target = target;
     this.counters = counters;
@@ -115,8 +116,8 @@ final class BaseTransfer implements Closeable {
     file = base.open();
     socket.prepare(file);
     // Valkey gets a growing base only if it needs no conversion.
-    if (format == BaseDelivery.Format.VALKEY && growing == null) {
-      forValkey = new ValkeyBase(file);
+    if (newConversion != null && growing == null) {
+      conversion = newConversion.apply(file);
     }
     return enter(Stage.HEADER);
   }
@@ -125,10 +126,10 @@ final class BaseTransfer implements Closeable {
     if (growing == null && target.sendLimit() < base.offset()) {
       return StreamTransfer.FOR_JOURNAL;
     }
-    if (forValkey != null && forValkey.measureStep()) {
+    if (conversion != null && conversion.measureStep()) {
       return Wait.NONE;
     }
-    ValkeyBase converted = forValkey != null && forValkey.isConverted() ? forValkey : null;
+    BaseConversion converted = conversion != null && conversion.isConverted() ? conversion : null;
     end = converted == null ? end : converted.bytes();
     // The header goes through the event loop, so it follows a keepalive that is still queued there.
     target.baseBegins();
@@ -173,7 +174,7 @@ final class BaseTransfer implements Closeable {
   }
 
   private Wait sendConverted() throws IOException {
-    ByteBuffer bytes = Objects.requireNonNull(forValkey).convertStep();
+    ByteBuffer bytes = Objects.requireNonNull(conversion).convertStep();
     if (bytes == null) {
       return enter(Stage.TRAILER);
     }
@@ -209,9 +210,9 @@ final class BaseTransfer implements Closeable {
   @Override
   public void close() throws IOException {
     try (SegmentFile _ = file;
-        ValkeyBase _ = forValkey) {
+        BaseConversion _ = conversion) {
       file = null;
-      forValkey = null;
+      conversion = null;
     }
   }
 }

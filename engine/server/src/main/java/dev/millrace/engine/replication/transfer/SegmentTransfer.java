@@ -5,8 +5,6 @@ import dev.millrace.aof.SegmentPiece;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.TimeMark;
-import dev.millrace.engine.net.Connection;
-import dev.millrace.engine.recovery.WriteTimesFile;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -19,13 +17,16 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by: the thread that has its turn.
  */
-public final class SegmentTransfer implements TurnTaker, TransferPeer {
+public final class SegmentTransfer implements TurnTaker {
   private static final long KEEPALIVE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
   private static final int MARKS_PER_TURN = 2048;
 
-  /** Notified on any thread, once the socket and the segment are released. */
-  public interface Listener {
-    /** The failure is null if all was sent. */
+  /** The server that has asked for the segment. */
+  public interface Receiver extends TransferPeer {
+    /** Reads up to so many marks of the AOF's write times, from an offset on. */
+    List<TimeMark> times(long fromOffset, int marksMax) throws IOException;
+
+    /** Called once the socket and the segment are released; with null if all was sent. */
     void ended(@Nullable String failure);
   }
 
@@ -38,12 +39,11 @@ public final class SegmentTransfer implements TurnTaker, TransferPeer {
     SENT
   }
 
-  private final Connection connection;
+  private final Receiver receiver;
   private final SegmentedLog log;
   private final SegmentExport export;
   private final TransferThreads threads;
   private final ReplicationCounters counters;
-  private final Listener listener;
 
   private @Nullable TransferSocket socket;
   private Stage stage = Stage.VERIFYING;
@@ -57,37 +57,30 @@ public final class SegmentTransfer implements TurnTaker, TransferPeer {
    * @param timesUpTo the last offset whose times are sent
    */
   public SegmentTransfer(
-      Connection connection,
+      Receiver receiver,
       SegmentedLog log,
       SegmentExport export,
       long timesUpTo,
       TransferThreads threads,
-      ReplicationCounters counters,
-      Listener listener) {
-    this.connection = connection;
+      ReplicationCounters counters) {
+    this.receiver = receiver;
     this.log = log;
     this.export = export;
     this.threads = threads;
     this.counters = counters;
-    this.listener = listener;
     this.keepaliveNanos = log.environment().nanoTime();
     this.timesFrom = export.offer().start();
     this.timesUpTo = timesUpTo;
   }
 
-  /** Takes the connection's socket, and queues for the first turn. */
-  public void start() {
-    var _ =
-        connection
-            .takeSocket()
-            .whenComplete((taken, _) -> {
-              if (taken == null) {
-                end("the connection is closed");
-              } else {
-                socket = new TransferSocket(log.environment(), taken, this, threads, counters);
-                threads.start(this);
-              }
-            });
+  /** Queues for the first turn. Null means that the connection has closed. */
+  public void start(@Nullable ReplicaSocket taken) {
+    if (taken == null) {
+      end("the connection is closed");
+    } else {
+      socket = new TransferSocket(log.environment(), taken, receiver, threads, counters);
+      threads.start(this);
+    }
   }
 
   @Override
@@ -107,7 +100,7 @@ public final class SegmentTransfer implements TurnTaker, TransferPeer {
 
   private Wait work(TransferSocket out) throws IOException {
     export.requireHeld();
-    if (isClosed()) {
+    if (receiver.isClosed()) {
       throw new IOException("the connection is closed");
     }
     Wait wait = out.flush();
@@ -155,10 +148,7 @@ public final class SegmentTransfer implements TurnTaker, TransferPeer {
   }
 
   private Stage sendTimes(TransferSocket out) throws IOException {
-    List<TimeMark> marks =
-        log.isInMemory()
-            ? List.of()
-            : new WriteTimesFile(log.directory()).read(timesFrom, MARKS_PER_TURN);
+    List<TimeMark> marks = log.isInMemory() ? List.of() : receiver.times(timesFrom, MARKS_PER_TURN);
     boolean isLast = marks.size() < MARKS_PER_TURN || marks.getLast().offset() > timesUpTo;
     // The last offset of a page may have more marks, so the next page begins with it.
     long upTo = isLast ? timesUpTo : Math.max(timesFrom, marks.getLast().offset() - 1);
@@ -185,21 +175,11 @@ public final class SegmentTransfer implements TurnTaker, TransferPeer {
     } catch (IOException e) {
       outcome = FileErrors.of(e);
     }
-    listener.ended(outcome);
+    receiver.ended(outcome);
   }
 
   @Override
   public boolean isInSync() {
     return false;
-  }
-
-  @Override
-  public long bytesReceived() {
-    return connection.bytesRead();
-  }
-
-  @Override
-  public boolean isClosed() {
-    return !connection.isOpen() || connection.isClosing();
   }
 }

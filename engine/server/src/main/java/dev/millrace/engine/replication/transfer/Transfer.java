@@ -8,11 +8,11 @@ import dev.millrace.aof.zstd.Envelope;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.BacklogReader;
 import dev.millrace.backlog.Environment;
-import dev.millrace.engine.net.TakenSocket;
 import java.io.IOException;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Serves a replica from files: first the base snapshot in a full sync, then AOF segments. Once the
@@ -25,15 +25,32 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the thread that has its turn.
  */
 public final class Transfer implements TurnTaker {
+  private static final Logger LOG = LoggerFactory.getLogger(Transfer.class);
   private static final Wait FOR_ACK = new Wait.Time(TimeUnit.MILLISECONDS.toNanos(5));
 
-  private enum Stage {
-    NEW,
-    BASE,
-    /** The base is sent, and the stream has not begun. */
-    AFTER_BASE,
-    STREAM
+  /** Each stage holds what it works with, and passes the rest on to the next. */
+  private sealed interface Stage {}
+
+  /** Only the pin of the {@link Start} is held. */
+  private record Pinned() implements Stage {}
+
+  private sealed interface Reading extends Stage {
+    Source source();
   }
+
+  private record Base(Source source, BaseDelivery delivery, BaseTransfer sending)
+      implements Reading {}
+
+  private record AfterBase(Source source, boolean hasEndMarker) implements Reading {}
+
+  private record Stream(Source source, StreamTransfer sending) implements Reading {}
+
+  private record CaughtUp(Source source, BacklogReader successor) implements Reading {}
+
+  private record Ended() implements Stage {}
+
+  /** The segments to send, and their encoder on a compressed link. */
+  private record Source(SegmentSource segments, @Nullable TransferEncoder encoder) {}
 
   /**
    * Where a transfer begins.
@@ -52,16 +69,11 @@ public final class Transfer implements TurnTaker {
   private final SegmentedLog log;
   private final ReplicationCounters counters;
   private final long startedNanos;
-  private Stage stage = Stage.NEW;
-  private @Nullable SegmentSource source;
-  private @Nullable TransferEncoder encoder;
-  private @Nullable BaseTransfer base;
-  private @Nullable StreamTransfer stream;
-  private @Nullable BacklogReader successor;
+  private Stage stage = new Pinned();
 
   public Transfer(
       TransferTarget target,
-      TakenSocket socket,
+      ReplicaSocket socket,
       Start start,
       Backlog backlog,
       SegmentedLog log,
@@ -84,130 +96,158 @@ public final class Transfer implements TurnTaker {
 
   @Override
   public Wait takeTurn() {
-    Wait wait;
     try {
-      wait = work();
+      Wait wait = work();
+      if (!(wait instanceof Wait.Ended)) {
+        return wait;
+      }
     } catch (IOException | RuntimeException | OutOfMemoryError e) {
       cancel(FileErrors.of(e));
       return Wait.ENDED;
     } catch (AssertionError defect) {
       target.failByDefect(defect);
-      wait = Wait.ENDED;
+      end("an internal error occurred");
+      return Wait.ENDED;
     }
-    if (wait instanceof Wait.Ended) {
-      end();
-    }
-    return wait;
+    end("nothing more is sent from files");
+    return Wait.ENDED;
   }
 
   @Override
   public void cancel(String reason) {
     target.fail("the transfer from disk ended: " + reason);
-    end();
+    end(reason);
+  }
+
+  private void enter(Stage next, String reason) {
+    LOG.debug(
+        "Transfer from offset {}: {} -> {}, because {}",
+        start.offset(),
+        stage.getClass().getSimpleName(),
+        next.getClass().getSimpleName(),
+        reason);
+    stage = next;
   }
 
   private Wait work() throws IOException {
     Wait wait = socket.flush();
     // A tool may disconnect as soon as it has the last byte of the base, and that is no failure.
-    if (wait.equals(Wait.NONE) && stage == Stage.BASE && Objects.requireNonNull(base).isQueued()) {
-      return endBase();
+    if (wait.equals(Wait.NONE) && stage instanceof Base base && base.sending.isQueued()) {
+      return endBase(base);
     }
-    requireOpen();
+    if (stage instanceof Reading reading) {
+      reading.source().segments.requireHeld();
+    }
+    if (target.isClosed()) {
+      throw new IOException("the replica has disconnected");
+    }
     if (!wait.equals(Wait.NONE)) {
       return wait;
     }
     wait =
         switch (stage) {
-          case NEW -> open();
-          case BASE -> Objects.requireNonNull(base).step();
-          case AFTER_BASE -> beginStream();
-          case STREAM -> sendStream();
+          case Pinned _ -> open();
+          case Base base -> base.sending.step();
+          case AfterBase after -> awaitStream(after);
+          case Stream stream -> sendStream(stream);
+          case CaughtUp _, Ended _ -> throw new AssertionError("a turn after the last");
         };
     return wait.equals(Wait.NONE) ? socket.flush() : wait;
   }
 
-  /** Throws if the replica has disconnected or its AOF segments are no longer retained. */
-  private void requireOpen() throws IOException {
-    if (source != null) {
-      source.requireHeld();
-    }
-    if (target.isClosed()) {
-      throw new IOException("the replica has disconnected");
-    }
-  }
-
   private Wait open() throws IOException {
-    SegmentSource opened = log.openForReplica(start.offset());
-    if (opened == null) {
+    SegmentSource segments = log.openForReplica(start.offset());
+    if (segments == null) {
       throw new IOException(log.retention().lastLimit().lossAt(start.offset()));
     }
-    source = opened;
     // From now on the source keeps the unread segments from being deleted (laws L3, L4).
     start.pin().close();
-    LinkCompression link = target.compression();
-    encoder = link == null ? null : new TransferEncoder(socket, link);
-    stream = new StreamTransfer(opened, socket, encoder, target, counters);
-    BaseDelivery delivery = start.base();
-    if (delivery != null) {
-      base = new BaseTransfer(environment, delivery, socket, encoder, target, counters);
+    Source source;
+    try {
+      LinkCompression link = target.compression();
+      source = new Source(segments, link == null ? null : new TransferEncoder(socket, link));
+    } catch (IOException | RuntimeException | Error e) {
+      segments.close();
+      throw e;
     }
-    stage = delivery == null ? Stage.STREAM : Stage.BASE;
+    BaseDelivery delivery = start.base();
+    if (delivery == null) {
+      return beginStream(source, "the AOF holds the replica's offset");
+    }
+    BaseTransfer sending =
+        new BaseTransfer(environment, delivery, socket, source.encoder, target, counters);
+    enter(new Base(source, delivery, sending), "the replica needs a full sync");
     return Wait.NONE;
   }
 
-  private Wait endBase() throws IOException {
-    BaseDelivery delivery = Objects.requireNonNull(start.base());
-    Objects.requireNonNull(base).close();
-    delivery.file().close();
-    stage = Stage.AFTER_BASE;
+  private Wait endBase(Base base) throws IOException {
+    base.sending.close();
+    base.delivery.file().close();
+    enter(new AfterBase(base.source, base.sending.marksEnd()), "the base is sent");
     target.baseEnded(true);
-    return delivery.next() == BaseDelivery.Next.STREAM ? Wait.NONE : Wait.ENDED;
+    return base.delivery.next() == BaseDelivery.Next.STREAM ? Wait.NONE : Wait.ENDED;
   }
 
-  private Wait beginStream() {
+  private Wait awaitStream(AfterBase after) {
     // After an EOF marker, send nothing until the replica's first ACK. The replica expects the
     // marker at the very end of a read, and would miss it if more data followed.
-    if (Objects.requireNonNull(base).marksEnd() && !target.hasAcknowledged()) {
+    if (after.hasEndMarker && !target.hasAcknowledged()) {
       return FOR_ACK;
     }
-    if (encoder != null) {
+    if (after.source.encoder != null) {
       socket.queue(Envelope.STREAM.bytes());
     }
-    stage = Stage.STREAM;
+    return beginStream(after.source, "the replica can tell where the base ends");
+  }
+
+  private Wait beginStream(Source source, String reason) {
+    StreamTransfer sending =
+        new StreamTransfer(source.segments, socket, source.encoder, target, counters);
+    enter(new Stream(source, sending), reason);
     return Wait.NONE;
   }
 
-  private Wait sendStream() throws IOException {
-    StreamTransfer segments = Objects.requireNonNull(stream);
-    successor = segments.handOver(backlog, backlog.blockBytes());
-    if (successor != null) {
+  private Wait sendStream(Stream stream) throws IOException {
+    if (handOver(stream, backlog.blockBytes(), "the replica is near the end of the stream")) {
       return Wait.ENDED;
     }
-    if (!segments.isAllowedMore()) {
+    if (!stream.sending.isAllowedMore()) {
       return StreamTransfer.FOR_JOURNAL;
     }
-    if (segments.step()) {
+    if (stream.sending.step()) {
       return Wait.NONE;
     }
-    // The AOF has nothing more to send, but the backlog may hold newer data. Try to switch to the
-    // backlog, whatever the replica's lag.
-    successor = segments.handOver(backlog, Long.MAX_VALUE);
-    if (successor == null && !target.isCurrentLog(log)) {
+    if (handOver(stream, Long.MAX_VALUE, "the AOF has nothing more to send")) {
+      return Wait.ENDED;
+    }
+    if (!target.isCurrentLog(log)) {
       // The replica reconnects, and is then served from the new AOF.
       throw new IOException(
-          "the replication stream continues in a new AOF at offset " + segments.offset());
+          "the replication stream continues in a new AOF at offset " + stream.sending.offset());
     }
-    return successor == null ? StreamTransfer.FOR_JOURNAL : Wait.ENDED;
+    return StreamTransfer.FOR_JOURNAL;
   }
 
-  private void end() {
+  /** Goes over to the backlog, if that holds the next byte and the lag is within the given size. */
+  private boolean handOver(Stream stream, long nearBytes, String reason) {
+    BacklogReader successor = stream.sending.handOver(backlog, nearBytes);
+    if (successor != null) {
+      enter(new CaughtUp(stream.source, successor), reason);
+    }
+    return successor != null;
+  }
+
+  private void end(String reason) {
+    Stage last = stage;
+    enter(new Ended(), reason);
+    Source source = last instanceof Reading reading ? reading.source() : null;
     try (socket;
         Pin _ = start.pin();
-        SegmentSource _ = source;
-        TransferEncoder _ = encoder;
-        BaseTransfer _ = base) {
+        SegmentSource _ = source == null ? null : source.segments;
+        TransferEncoder _ = source == null ? null : source.encoder;
+        BaseTransfer _ = last instanceof Base base ? base.sending : null) {
       BaseDelivery delivery = start.base();
-      if (delivery != null && (stage == Stage.NEW || stage == Stage.BASE)) {
+      if (delivery != null && (last instanceof Pinned || last instanceof Base)) {
         delivery.file().close();
         target.baseEnded(false);
       }
@@ -215,8 +255,8 @@ public final class Transfer implements TurnTaker {
       target.fail("the transfer from disk ended: " + FileErrors.of(e));
     }
     counters.transferred(environment.nanoTime() - startedNanos);
-    if (successor != null) {
-      target.caughtUp(successor);
+    if (last instanceof CaughtUp caughtUp) {
+      target.caughtUp(caughtUp.successor);
     }
   }
 }

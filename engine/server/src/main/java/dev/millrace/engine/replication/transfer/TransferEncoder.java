@@ -5,9 +5,9 @@ import dev.millrace.aof.directory.StoredFrames;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.zstd.Envelope;
 import dev.millrace.aof.zstd.FrameEncoder;
-import dev.millrace.engine.memory.Region;
 import java.io.EOFException;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 
 /**
@@ -22,9 +22,9 @@ final class TransferEncoder implements AutoCloseable {
   private final TransferSocket socket;
   private final LinkCompression link;
   private final FrameEncoder encoder = new FrameEncoder();
-  private final Region memory = new Region(PLAIN_BYTES + FrameEncoder.ENCODED_BYTES_MAX);
-  private final ByteBuffer plain = memory.view().slice(0, PLAIN_BYTES);
-  private final ByteBuffer encoded = memory.view().position(PLAIN_BYTES).slice();
+  private final Arena memory = Arena.ofShared();
+  private final ByteBuffer plain = memory.allocate(PLAIN_BYTES).asByteBuffer();
+  private final ByteBuffer encoded = memory.allocate(FrameEncoder.ENCODED_BYTES_MAX).asByteBuffer();
 
   TransferEncoder(TransferSocket socket, LinkCompression link) throws IOException {
     this.socket = socket;

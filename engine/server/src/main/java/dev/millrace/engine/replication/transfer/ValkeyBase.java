@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by: the thread that has the transfer's turn.
  */
-final class ValkeyBase implements AutoCloseable {
+public final class ValkeyBase implements BaseConversion {
   private static final long MEASURE_STEP_BYTES = 1 << 20;
 
   private final SegmentFile file;
@@ -23,27 +23,28 @@ final class ValkeyBase implements AutoCloseable {
   private @Nullable ValkeyRdb converted;
   private ByteBuffer output = ByteBuffer.allocate(0);
 
-  ValkeyBase(SegmentFile file) {
+  public ValkeyBase(SegmentFile file) {
     this.file = file;
     this.measured = new ValkeyRdb(new Reader());
   }
 
-  /** Advances the first pass. Returns false once it has ended. */
-  boolean measureStep() throws IOException {
+  @Override
+  public boolean measureStep() throws IOException {
     return measured.measure(MEASURE_STEP_BYTES);
   }
 
-  boolean isConverted() {
+  @Override
+  public boolean isConverted() {
     return bytes() != ValkeyRdb.UNCHANGED;
   }
 
-  /** The length after conversion. */
-  long bytes() {
+  @Override
+  public long bytes() {
     return measured.convertedBytes();
   }
 
-  /** Returns the next converted bytes, which are valid until the next call; null at the end. */
-  @Nullable ByteBuffer convertStep() throws IOException {
+  @Override
+  public @Nullable ByteBuffer convertStep() throws IOException {
     if (converted == null) {
       converted = new ValkeyRdb(new Reader());
       output = ByteBuffer.allocate(FrameEncoder.PLAIN_BYTES_MAX);
