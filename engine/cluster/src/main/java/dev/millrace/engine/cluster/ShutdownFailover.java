@@ -1,5 +1,6 @@
 package dev.millrace.engine.cluster;
 
+import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.cluster.state.Cluster;
 import dev.millrace.engine.cluster.state.Node;
@@ -9,7 +10,6 @@ import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.following.link.MasterConnection;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.plugin.PluginContext;
-import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;

@@ -1,10 +1,10 @@
 package dev.millrace.engine.consensus;
 
+import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.following.link.MasterConnection;
 import dev.millrace.engine.plugin.PluginContext;
-import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

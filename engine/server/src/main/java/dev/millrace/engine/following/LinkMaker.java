@@ -1,10 +1,10 @@
 package dev.millrace.engine.following;
 
+import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.MasterLinkSettings;
-import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.util.function.Consumer;
 
 /**

@@ -1,8 +1,8 @@
 package dev.millrace.engine.net;
 
+import dev.millrace.aof.transfer.ReplicaSocket;
 import dev.millrace.backlog.SystemCall;
 import dev.millrace.engine.memory.Region;
-import dev.millrace.engine.replication.transfer.ReplicaSocket;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -5,6 +5,7 @@ import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.files.DiskFullException;
 import dev.millrace.aof.retention.Pin;
+import dev.millrace.aof.transfer.GrowingBase;
 import dev.millrace.backlog.Check;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.snapshot.RdbHeader;

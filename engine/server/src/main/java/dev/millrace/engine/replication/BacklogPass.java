@@ -1,12 +1,12 @@
 package dev.millrace.engine.replication;
 
+import dev.millrace.aof.transfer.LinkCompression;
 import dev.millrace.aof.zstd.FrameEncoder;
 import dev.millrace.backlog.BacklogReader;
 import dev.millrace.backlog.BlockSlice;
 import dev.millrace.backlog.Check;
 import dev.millrace.backlog.SendLoop;
 import dev.millrace.engine.net.Connection;
-import dev.millrace.engine.replication.transfer.LinkCompression;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

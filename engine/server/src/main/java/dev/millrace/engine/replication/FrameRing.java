@@ -1,9 +1,9 @@
 package dev.millrace.engine.replication;
 
+import dev.millrace.aof.transfer.LinkCompression;
 import dev.millrace.aof.zstd.FrameEncoder;
 import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.net.Connection;
-import dev.millrace.engine.replication.transfer.LinkCompression;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicInteger;

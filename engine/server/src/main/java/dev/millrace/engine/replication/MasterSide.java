@@ -1,6 +1,7 @@
 package dev.millrace.engine.replication;
 
 import dev.millrace.aof.resync.ResyncEntry;
+import dev.millrace.aof.transfer.TransferThreads;
 import dev.millrace.backlog.Pace;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.admin.info.InfoSection;
@@ -18,7 +19,6 @@ import dev.millrace.engine.persistence.StreamStore;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.ReplyOrder;
 import dev.millrace.engine.pubsub.MessageRoute;
-import dev.millrace.engine.replication.transfer.TransferThreads;
 import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;

@@ -1,12 +1,12 @@
 package dev.millrace.engine.replication;
 
+import dev.millrace.aof.transfer.BaseFile;
+import dev.millrace.aof.transfer.GrowingBase;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.CommandError;
-import dev.millrace.engine.persistence.GrowingBase;
 import dev.millrace.engine.pipeline.RequestRing;
-import dev.millrace.engine.replication.transfer.BaseFile;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -2,12 +2,12 @@ package dev.millrace.engine.replication;
 
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.resync.ResyncDecision;
+import dev.millrace.aof.transfer.BaseFile;
+import dev.millrace.aof.transfer.GrowingBase;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.net.Connection;
-import dev.millrace.engine.persistence.GrowingBase;
-import dev.millrace.engine.replication.transfer.BaseFile;
 import java.util.EnumSet;
 import java.util.Objects;
 import java.util.Set;

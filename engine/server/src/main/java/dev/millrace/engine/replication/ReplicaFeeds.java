@@ -1,14 +1,14 @@
 package dev.millrace.engine.replication;
 
+import dev.millrace.aof.transfer.LinkCompression;
+import dev.millrace.aof.transfer.LinkCompression.BaseFormat;
+import dev.millrace.aof.transfer.ReplicationCounters;
+import dev.millrace.aof.transfer.TransferThreads;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.StreamBounds;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.persistence.CurrentAof;
 import dev.millrace.engine.pipeline.CommitOffset;
-import dev.millrace.engine.replication.transfer.LinkCompression;
-import dev.millrace.engine.replication.transfer.LinkCompression.BaseFormat;
-import dev.millrace.engine.replication.transfer.ReplicationCounters;
-import dev.millrace.engine.replication.transfer.TransferThreads;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 

@@ -12,6 +12,7 @@ import static dev.millrace.engine.command.CommandFlag.NO_MULTI;
 import static dev.millrace.engine.command.CommandFlag.STALE;
 
 import dev.millrace.aof.resync.BasePart;
+import dev.millrace.aof.transfer.SegmentProtocol;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.client.ErrorTexts;
 import dev.millrace.engine.command.Argument;
@@ -28,7 +29,6 @@ import dev.millrace.engine.core.ShutdownProgress;
 import dev.millrace.engine.core.StreamPosition;
 import dev.millrace.engine.keyspace.SkippedData;
 import dev.millrace.engine.protocol.ReplyWriter;
-import dev.millrace.engine.replication.transfer.SegmentProtocol;
 import java.nio.charset.StandardCharsets;
 import java.util.function.LongFunction;
 

@@ -2,6 +2,8 @@ package dev.millrace.engine.replication;
 
 import dev.millrace.aof.SegmentInfo;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.transfer.LinkCompression;
+import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.backlog.OffsetRange;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
@@ -10,8 +12,6 @@ import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.admin.info.ReplicaLine;
 import dev.millrace.engine.admin.info.ReplicationStatus;
 import dev.millrace.engine.persistence.WriteTimes;
-import dev.millrace.engine.replication.transfer.LinkCompression;
-import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;

@@ -1,5 +1,6 @@
 package dev.millrace.engine.following;
 
+import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.StreamBounds;
 import dev.millrace.engine.command.Client;
@@ -39,7 +40,6 @@ import dev.millrace.engine.recovery.CommandTrial;
 import dev.millrace.engine.recovery.StreamBatch;
 import dev.millrace.engine.replication.MasterSide;
 import dev.millrace.engine.replication.Replication;
-import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;

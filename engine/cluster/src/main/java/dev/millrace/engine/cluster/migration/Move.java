@@ -1,5 +1,6 @@
 package dev.millrace.engine.cluster.migration;
 
+import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.cluster.migration.TargetNode.Source;
 import dev.millrace.engine.cluster.state.Handoffs;
@@ -7,7 +8,6 @@ import dev.millrace.engine.cluster.state.Handoffs.Outcome;
 import dev.millrace.engine.following.link.LinkState;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.MasterLinkSettings;
-import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.io.IOException;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;

@@ -1,10 +1,10 @@
 package dev.millrace.engine.cluster.migration;
 
+import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.engine.cluster.state.SlotRange;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.following.link.MasterConnection;
 import dev.millrace.engine.following.link.MasterLinkSettings;
-import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;

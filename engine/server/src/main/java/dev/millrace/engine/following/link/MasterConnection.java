@@ -1,5 +1,6 @@
 package dev.millrace.engine.following.link;
 
+import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.client.BlockingClient;
 import dev.millrace.engine.client.Endpoint;
@@ -11,7 +12,6 @@ import dev.millrace.engine.client.Transport;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.net.SocketLayer;
-import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -1,5 +1,6 @@
 package dev.millrace.engine.following.link;
 
+import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.aof.zstd.StreamInput;
 import dev.millrace.aof.zstd.UndecodableException;
 import dev.millrace.backlog.Cooldown;
@@ -7,7 +8,6 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.replication.LinkStatus;
-import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
 import java.util.Map;

@@ -1,11 +1,11 @@
 package dev.millrace.engine.following.link;
 
+import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.replication.LinkStatus;
 import dev.millrace.engine.replication.ReplicaList;
-import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;

@@ -2,9 +2,9 @@ package dev.millrace.engine.following.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.net.Machine;
-import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

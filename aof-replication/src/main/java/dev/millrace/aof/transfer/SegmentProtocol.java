@@ -1,0 +1,106 @@
+package dev.millrace.aof.transfer;
+
+import dev.millrace.aof.SegmentOffer;
+import dev.millrace.aof.format.TimeMark;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How a replica fetches the segment that precedes its own AOF, which begins at {@code end}. It asks
+ * first, because its retention may have no room for the segment.
+ *
+ * <pre>
+ *   REPLCONF segment-before ‹end›   +‹start› ‹stored bytes› ‹age in ms›, or +NONE
+ *   PSYNC ‹ID› ‹end + 1› SEGMENT    newlines while the segment is verified
+ *       [‹times up to›]             +‹start› ‹stored bytes› ‹age in ms›, or +NONE alone
+ *                                   +‹offset› ‹ms› ‹origin›, for each time that is recorded
+ *                                   :‹CRC-32C of the plain bytes›
+ *                                   the stored bytes
+ *                                   newlines while the next one is verified
+ *                                   +OK
+ * </pre>
+ *
+ * <p>The times are those from {@code start} up to the given offset, or else up to {@code end - 1}.
+ * Release 0.8.0 gives no such offset and ignores it, and moves a time at {@code end} one byte back.
+ *
+ * <p>The second request is a PSYNC, so that only a user who may read the stream gets a segment.
+ */
+public final class SegmentProtocol {
+  public static final String DESCRIBE = "segment-before";
+  public static final String SEND = "segment";
+  public static final String NONE = "NONE";
+
+  /** Of an offer and of a time. A later release may add more. */
+  private static final int FIELDS = 3;
+
+  private SegmentProtocol() {}
+
+  /** Formats an offer, without the leading {@code +}. */
+  public static String text(SegmentOffer offer) {
+    return offer.start() + " " + offer.storedBytes() + " " + offer.ageMillis();
+  }
+
+  static String line(SegmentOffer offer) {
+    return "+" + text(offer) + "\r\n";
+  }
+
+  static String checksumLine(int crc32c) {
+    return ":" + crc32c + "\r\n";
+  }
+
+  static String line(TimeMark mark) {
+    return "+" + mark.offset() + " " + mark.millis() + " " + mark.origin() + "\r\n";
+  }
+
+  /** Parses an offer; null if the master has none. */
+  public static @Nullable SegmentOffer parseOffer(String line, long end) throws IOException {
+    if (line.equals("+" + NONE)) {
+      return null;
+    }
+    String[] fields = fields(line);
+    try {
+      return new SegmentOffer(
+          Long.parseLong(fields[0]), end, Long.parseLong(fields[1]), Long.parseLong(fields[2]));
+    } catch (IllegalArgumentException e) {
+      throw unexpected(line);
+    }
+  }
+
+  /** Whether this line ends the times. */
+  public static boolean isChecksum(String line) {
+    return line.matches(":-?\\d{1,10}");
+  }
+
+  /** Requires {@link #isChecksum}. */
+  public static int parseChecksum(String line) {
+    return Integer.parseInt(line.substring(1));
+  }
+
+  public static TimeMark parseMark(String line) throws IOException {
+    String[] fields = fields(line);
+    try {
+      return new TimeMark(
+          Long.parseLong(fields[0]), Long.parseLong(fields[1]), TimeMark.Origin.valueOf(fields[2]));
+    } catch (IllegalArgumentException e) {
+      throw unexpected(line);
+    }
+  }
+
+  public static void requireEnd(String line) throws IOException {
+    if (!line.equals("+OK")) {
+      throw unexpected(line);
+    }
+  }
+
+  private static String[] fields(String line) throws IOException {
+    String[] fields = line.startsWith("+") ? line.substring(1).split(" ", -1) : new String[0];
+    if (fields.length < FIELDS) {
+      throw unexpected(line);
+    }
+    return fields;
+  }
+
+  private static IOException unexpected(String line) {
+    return new IOException("the master replied " + line);
+  }
+}
