@@ -179,7 +179,7 @@ public final class SegmentTransfer implements TurnTaker {
   }
 
   @Override
-  public boolean isInSync() {
+  public boolean hasPriority() {
     return false;
   }
 }

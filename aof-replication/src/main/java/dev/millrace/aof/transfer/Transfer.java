@@ -90,8 +90,8 @@ public final class Transfer implements TurnTaker {
   }
 
   @Override
-  public boolean isInSync() {
-    return target.isInSync();
+  public boolean hasPriority() {
+    return target.hasPriority();
   }
 
   @Override

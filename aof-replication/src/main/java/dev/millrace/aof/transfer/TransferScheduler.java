@@ -104,7 +104,7 @@ final class TransferScheduler implements AutoCloseable {
   }
 
   private TurnQueue queueOf(TurnTaker transfer) {
-    return transfer.isInSync() ? current : catchingUp;
+    return transfer.hasPriority() ? current : catchingUp;
   }
 
   /** Cancels every transfer, without waiting for a turn that is reading a file. */

@@ -53,7 +53,7 @@ final class TransferSocket implements AutoCloseable {
   /** How much of {@code bytes} to send in one step. */
   long step(long bytes) {
     long chunk = Math.min(CHUNK_BYTES_MAX, bytes);
-    return target.isInSync() ? chunk : shared.rate().step(chunk, shared.transferCount());
+    return target.hasPriority() ? chunk : shared.rate().step(chunk, shared.transferCount());
   }
 
   /** Queues bytes, which must not change until {@link #flush} has nothing to wait for. */
@@ -118,7 +118,7 @@ final class TransferSocket implements AutoCloseable {
       return wait;
     }
     long rateNanos = rateAllowsAtNanos - environment.nanoTime();
-    if (rateNanos > 0 && !target.isInSync() && !target.isClosed()) {
+    if (rateNanos > 0 && !target.hasPriority() && !target.isClosed()) {
       return new Wait.Time(rateNanos);
     }
     ByteBuffer first = queued.peek();
@@ -168,7 +168,7 @@ final class TransferSocket implements AutoCloseable {
   }
 
   private void charge(long bytes) {
-    if (target.isInSync()) {
+    if (target.hasPriority()) {
       shared.rate().chargeOthers(bytes);
     } else {
       long nanos = shared.rate().charge(bytes);

@@ -5,8 +5,8 @@ interface TurnTaker {
   /** Does a bounded amount of work. It may read files, but never waits for a replica. */
   Wait takeTurn();
 
-  /** Whether the replica is in sync, and so goes before those that catch up. */
-  boolean isInSync();
+  /** Whether the replica is current, and so goes before those that catch up. */
+  boolean hasPriority();
 
   /** Ends the transfer instead of its next turn. */
   void cancel(String reason);

@@ -29,7 +29,7 @@ class TransferSchedulerTest {
     }
 
     @Override
-    public boolean isInSync() {
+    public boolean hasPriority() {
       return false;
     }
 
@@ -53,7 +53,7 @@ class TransferSchedulerTest {
     }
 
     @Override
-    public boolean isInSync() {
+    public boolean hasPriority() {
       return hasPriority;
     }
 

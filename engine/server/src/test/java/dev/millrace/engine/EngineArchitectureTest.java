@@ -211,7 +211,7 @@ class EngineArchitectureTest {
           .that()
           .resideOutsideOfPackages(E + "core", E + "server")
           .and()
-          .haveNameNotMatching(".*\\.(Storage|MasterSide|Following|Limits|Startup|StartLoading)")
+          .haveNameNotMatching(".*\\.(Storage|Serving|Following|Limits|Startup|StartLoading)")
           .should()
           .dependOnClassesThat()
           .haveFullyQualifiedName(E + "core.Core");

@@ -33,7 +33,7 @@ public final class RetryingStore implements ObjectStore {
 
   private final ObjectStore store;
   private final Duration retryPeriod;
-  private final RateLimit limit;
+  private final StoreBandwidth limit;
   private final RequestCounts counts;
   private final AtomicLong bulkTransfers = new AtomicLong();
   private volatile boolean hasReplied;
@@ -45,10 +45,11 @@ public final class RetryingStore implements ObjectStore {
    *     seconds if the store has never replied, because the address is then probably wrong
    */
   public RetryingStore(ObjectStore store, Duration retryPeriod) {
-    this(store, retryPeriod, new RateLimit(Long.MAX_VALUE), new RequestCounts());
+    this(store, retryPeriod, new StoreBandwidth(Long.MAX_VALUE), new RequestCounts());
   }
 
-  RetryingStore(ObjectStore store, Duration retryPeriod, RateLimit limit, RequestCounts counts) {
+  RetryingStore(
+      ObjectStore store, Duration retryPeriod, StoreBandwidth limit, RequestCounts counts) {
     this.store = store;
     this.retryPeriod = retryPeriod;
     this.limit = limit;

@@ -37,7 +37,7 @@ public final class StoreOptions {
     return new RetryingStore(
         S3Store.open(address, s3, environment),
         s3.timeout().dividedBy(2),
-        new RateLimit(bytesPerSecond),
+        new StoreBandwidth(bytesPerSecond),
         counts);
   }
 

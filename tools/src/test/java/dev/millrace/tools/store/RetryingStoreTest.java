@@ -20,7 +20,7 @@ class RetryingStoreTest {
   private final MemoryStore memory = new MemoryStore();
   private final RequestCounts counts = new RequestCounts();
   private final ObjectStore store =
-      new RetryingStore(memory, Duration.ofHours(1), new RateLimit(Long.MAX_VALUE), counts);
+      new RetryingStore(memory, Duration.ofHours(1), new StoreBandwidth(Long.MAX_VALUE), counts);
 
   @Test
   void aTransientFailureShouldBeRetriedAndCounted() throws StoreException {
@@ -59,7 +59,7 @@ class RetryingStoreTest {
       throw MemoryStore.unavailable(name);
     });
     ObjectStore hanging =
-        new RetryingStore(memory, retryPeriod, new RateLimit(Long.MAX_VALUE), counts);
+        new RetryingStore(memory, retryPeriod, new StoreBandwidth(Long.MAX_VALUE), counts);
     failure(UNAVAILABLE, () -> hanging.list(""));
     assertThat(counts.sent(Operation.LIST)).as("a quick failure and two timeouts").isEqualTo(3);
   }
@@ -120,7 +120,7 @@ class RetryingStoreTest {
 
   @Test
   void theRateLimitShouldDelayOnlyLargeTransfers() {
-    RateLimit limit = new RateLimit(1_000_000);
+    StoreBandwidth limit = new StoreBandwidth(1_000_000);
     long start = -5_000_000_000L;
 
     assertThat(limit.reserve(2_000_000, start)).isZero();

@@ -3,7 +3,7 @@ package dev.millrace.engine.changes;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.replication.Replica;
-import dev.millrace.engine.replication.Replication;
+import dev.millrace.engine.replication.ReplicaLinks;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -81,7 +81,7 @@ final class GroupReplication {
   }
 
   private void countReplicas() {
-    Replication replication = server.replication();
+    ReplicaLinks replication = server.replication();
     long online =
         replication.replicas().attached().stream()
             .filter(replica -> replica.state() == Replica.State.ONLINE)

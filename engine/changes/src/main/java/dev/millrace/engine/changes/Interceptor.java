@@ -12,7 +12,7 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.plugin.TaggedPing;
 import dev.millrace.engine.protocol.Request;
-import dev.millrace.engine.replication.Replication;
+import dev.millrace.engine.replication.ReplicaLinks;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -257,7 +257,7 @@ final class Interceptor {
     if (!context.role().isReplica() && !context.role().isComplete()) {
       throw new CommandError("TRYAGAIN " + displayName() + " is starting over in a new AOF");
     }
-    Replication replication = context.replication();
+    ReplicaLinks replication = context.replication();
     List<byte[]> resolved =
         StreamArguments.resolveDollar(
             () -> new HistoryTags(replication.history()).before(replication.offset()), arguments);

@@ -7,7 +7,7 @@ import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.protocol.ReplyBuffer;
 import dev.millrace.engine.protocol.ReplyWriter;
-import dev.millrace.engine.replication.Replication;
+import dev.millrace.engine.replication.ReplicaLinks;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -43,7 +43,7 @@ final class PendingRequest implements Blocker {
       Client client,
       List<byte[]> arguments,
       boolean changesGroups,
-      Replication replication,
+      ReplicaLinks replication,
       boolean isOnReplica) {
     this.isOnReplica = isOnReplica;
     history = replication.history();

@@ -12,7 +12,7 @@ import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.promotion.LostDataRule;
 import dev.millrace.engine.promotion.LostDataRule.Dataset;
-import dev.millrace.engine.replication.Replication;
+import dev.millrace.engine.replication.ReplicaLinks;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.Optional;
@@ -124,7 +124,7 @@ record MasterGuard(Cluster cluster, PluginContext server) implements MasterCheck
             .filter(slot -> cluster.slots().owner(slot) == master)
             .mapToLong(slot -> server.keyspace().slots().keys(slot))
             .sum();
-    Replication own = server.replication();
+    ReplicaLinks own = server.replication();
     return Optional.of(
         new LocalData(
             master.id(),

@@ -5,7 +5,7 @@ import dev.millrace.engine.cluster.migration.Copies;
 import dev.millrace.engine.cluster.state.RecordStore;
 import dev.millrace.engine.command.SlotRecordPing;
 import dev.millrace.engine.plugin.PluginContext;
-import dev.millrace.engine.replication.Replication;
+import dev.millrace.engine.replication.ReplicaLinks;
 import java.util.BitSet;
 
 /**
@@ -54,7 +54,7 @@ final class StreamRecords implements RecordStore {
 
   @Override
   public void append(String record, Runnable committed) {
-    Replication replication = server.replication();
+    ReplicaLinks replication = server.replication();
     replication.pingNow(SlotRecordPing.argument(record));
     server.keyspace().slotRecord(record);
     replication

@@ -55,10 +55,10 @@ import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.recovery.CommandTrial;
 import dev.millrace.engine.recovery.PluginCommands;
 import dev.millrace.engine.replication.Failover;
-import dev.millrace.engine.replication.MasterSide;
+import dev.millrace.engine.replication.ReplicaLinks;
 import dev.millrace.engine.replication.ReplicasAtShutdown;
-import dev.millrace.engine.replication.Replication;
 import dev.millrace.engine.replication.Role;
+import dev.millrace.engine.replication.Serving;
 import dev.millrace.engine.tracking.Tracking;
 import java.io.IOException;
 import java.util.function.Supplier;
@@ -86,7 +86,7 @@ public final class Following implements AutoCloseable {
 
   private final Core core;
   private final Storage storage;
-  private final MasterSide masterSide;
+  private final Serving masterSide;
   private final CurrentLink link;
   private final ExecutorCalls executor;
 
@@ -116,7 +116,7 @@ public final class Following implements AutoCloseable {
   public Following(
       Core core,
       Storage storage,
-      MasterSide masterSide,
+      Serving masterSide,
       CurrentLink link,
       MasterLinkSettings linkSettings,
       PluginCommands plugins,
@@ -130,7 +130,7 @@ public final class Following implements AutoCloseable {
     Dataset dataset = core.dataset();
     Clients clients = core.clients();
     StreamStore store = storage.store();
-    Replication replication = masterSide.replication();
+    ReplicaLinks replication = masterSide.replication();
     executor = new ExecutorCalls(core.requests());
     rollbackProgress = new RollbackProgress(core.environment());
     ageWatch =
@@ -224,7 +224,7 @@ public final class Following implements AutoCloseable {
     Dataset dataset = core.dataset();
     CurrentAof aof = storage.store().log();
     Snapshots snapshots = storage.snapshots();
-    Replication replication = masterSide.replication();
+    ReplicaLinks replication = masterSide.replication();
     KeyspaceSwap datasets =
         new KeyspaceSwap(
             dataset,

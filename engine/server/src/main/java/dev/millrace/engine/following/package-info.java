@@ -15,8 +15,8 @@
  *       batches wait for the disk ({@code CatchUpPace}).
  *   <li>After +FULLRESYNC, the link thread loads the RDB alongside the live dataset ({@code
  *       FullSync}, {@code IncomingDataset}). It also stores the RDB as the next base snapshot
- *       ({@code FullSyncLog}). Once the RDB is complete, {@code DatasetSwitch} atomically replaces
- *       the AOF, stream and dataset (law L5).
+ *       ({@code OneShotBaseStore}). Once the RDB is complete, {@code DatasetSwitch} atomically
+ *       replaces the AOF, stream and dataset (law L5).
  *   <li>A full sync from a Millrace master is resumable, because the master identifies its
  *       snapshot. A partially received snapshot is kept in a file ({@code PartialBaseKeeper}), and
  *       the next connection requests the rest ({@code ResumableFullSyncLog}).

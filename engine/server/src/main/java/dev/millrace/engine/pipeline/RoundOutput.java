@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes on what a round of the {@link Executor} has produced: replies to the {@link ReplyGate},
- * and writes to the readers of the replication stream.
+ * Passes on what a round of the {@link ExecutorLoop} has produced: replies to the {@link
+ * ReplyGate}, and writes to the readers of the replication stream.
  *
  * <p>Owned by: executor thread.
  */

@@ -1,6 +1,6 @@
 /**
  * The command pipeline. I/O threads queue requests in {@code RequestRing}. In each round of the
- * {@code Executor}, {@code ClientTurns} chooses the clients, and {@code BatchRunner} runs their
+ * {@code ExecutorLoop}, {@code ClientTurns} chooses the clients, and {@code BatchRunner} runs their
  * commands through {@code Dispatcher}. Their writes go to {@code ReplicationStream}, and {@code
  * ReplyGate} holds their replies until the writes are durable.
  *

@@ -10,7 +10,7 @@ import dev.millrace.engine.net.TlsMaterial;
 import dev.millrace.engine.pipeline.Clock;
 import dev.millrace.engine.pipeline.ReplyGate;
 import dev.millrace.engine.pubsub.PubSub;
-import dev.millrace.engine.replication.Replication;
+import dev.millrace.engine.replication.ReplicaLinks;
 import dev.millrace.engine.replication.Role;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
@@ -52,7 +52,7 @@ public record PluginContext(
     Keyspace keyspace,
     OwnCommands commands,
     Role role,
-    Replication replication,
+    ReplicaLinks replication,
     ReplyGate replies,
     Clock clock,
     LongSupplier progress,

@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 /**
  * Replicates plugin state as the argument of a PING in the replication stream. Redis replicas and
  * AOF readers ignore such a PING (decision 0031). The argument starts with a tag that identifies
- * the kind of state. Use {@code Replication.ping} to send it.
+ * the kind of state. Use {@code ReplicaLinks.ping} to send it.
  */
 public final class TaggedPing {
   private final byte[] tag;

@@ -33,7 +33,7 @@ final class AbsenceWatch {
   // get this long to connect again, before the server log calls any of them lost.
   private static final long PROMOTION_MILLIS = 3000;
 
-  private final Replication replication;
+  private final ReplicaLinks replication;
   private final AbsentReplicas absent;
   private final InheritedReplicas inherited;
   private final ReplicasOnDisk disk;
@@ -53,7 +53,7 @@ final class AbsenceWatch {
    * @param backlogBytes {@code repl-backlog-size}
    */
   AbsenceWatch(
-      Replication replication,
+      ReplicaLinks replication,
       OutageWindow window,
       ReplicasOnDisk disk,
       BooleanSupplier isLogKept,

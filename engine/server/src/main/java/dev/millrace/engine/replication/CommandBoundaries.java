@@ -93,7 +93,7 @@ final class CommandBoundaries {
 
   /** Disconnects the waiting replicas. That ends their checks, which pin the AOF. */
   void closeAll() {
-    List.copyOf(waiting.keySet()).forEach(Replication::close);
+    List.copyOf(waiting.keySet()).forEach(ReplicaLinks::close);
   }
 
   private static boolean isOpen(Connection connection) {

@@ -47,7 +47,7 @@ public final class Failover {
     }
   }
 
-  private final Replication replication;
+  private final ReplicaLinks replication;
   private final Role role;
   private final Clients clients;
   private final LongSupplier clockMillis;
@@ -59,7 +59,7 @@ public final class Failover {
   private boolean forced;
 
   Failover(
-      Replication replication,
+      ReplicaLinks replication,
       Role role,
       Clients clients,
       LongSupplier clockMillis,

@@ -45,7 +45,7 @@ final class LagWatch {
   }
 
   private final Environment environment;
-  private final Replication replication;
+  private final ReplicaLinks replication;
   private final ReplicationSettings settings;
   private final StreamTimes times = new StreamTimes();
   private final Map<Replica, Trend> trends = new HashMap<>();
@@ -57,7 +57,7 @@ final class LagWatch {
    */
   private long measuredFrom;
 
-  LagWatch(Environment environment, Replication replication, ReplicationSettings settings) {
+  LagWatch(Environment environment, ReplicaLinks replication, ReplicationSettings settings) {
     this.environment = environment;
     this.replication = replication;
     this.settings = settings;
@@ -78,7 +78,7 @@ final class LagWatch {
       Trend trend = trends.computeIfAbsent(replica, _ -> new Trend(nowMillis));
       ReplicaSender sender = replica.sender();
       if (sender != null) {
-        sender.rank(isInSync(replica));
+        sender.rank(hasPriority(replica));
       }
       // Sample only once the replica's offset is known. The lag's initial jump from 0 would look
       // like growth. While its base is being written, the lag is not the replica's doing.
@@ -95,7 +95,7 @@ final class LagWatch {
   }
 
   /** Never a backup or an import, nor a replica that has not loaded its full sync. */
-  private boolean isInSync(Replica replica) {
+  private boolean hasPriority(Replica replica) {
     if (!replica.isServer() || replica.state() != Replica.State.ONLINE) {
       return false;
     }

@@ -13,7 +13,7 @@ final class LogFilesReply {
   private LogFilesReply() {}
 
   /** All offsets are replication offsets. Without an AOF, the file lists are empty. */
-  static void write(ReplyWriter reply, Replication replication) {
+  static void write(ReplyWriter reply, ReplicaLinks replication) {
     SegmentedLog log = replication.log().log();
     reply.map(FIELDS);
     field(reply, "offset", replication.offset());

@@ -13,7 +13,7 @@ import dev.millrace.engine.pubsub.MessageRoute;
  *
  * <p>Owned by: executor thread.
  */
-record MessagesInStream(Replication replication) implements MessageRoute {
+record MessagesInStream(ReplicaLinks replication) implements MessageRoute {
   @Override
   public void forward(Call call, boolean toShard) {
     if (replication.replicas().anyEverAttached()) {

@@ -41,7 +41,7 @@ public final class MillraceCommand implements CommandGroup {
   private static final CommandError BAD_COUNT =
       new CommandError("ERR count should be greater than or equal to -1");
 
-  private final Replication replication;
+  private final ReplicaLinks replication;
   private final Role role;
   private final DigestCommand digest;
   private final TimesCommand times;
@@ -50,7 +50,7 @@ public final class MillraceCommand implements CommandGroup {
   private final ForgetCommand forget;
 
   MillraceCommand(
-      Replication replication,
+      ReplicaLinks replication,
       Role role,
       DigestsAtOffset digests,
       WriteTimes writeTimes,

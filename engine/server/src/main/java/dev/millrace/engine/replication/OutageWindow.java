@@ -18,14 +18,14 @@ import java.util.List;
 final class OutageWindow {
   private static final long SECOND_MILLIS = 1000;
 
-  private final Replication replication;
+  private final ReplicaLinks replication;
   private final ReplicationStream stream;
   private final WriteTimes times;
   private final Clock clock;
   private final WriteRate rate = new WriteRate();
   private long restartsSeen;
 
-  OutageWindow(Replication replication, ReplicationStream stream, WriteTimes times, Clock clock) {
+  OutageWindow(ReplicaLinks replication, ReplicationStream stream, WriteTimes times, Clock clock) {
     this.replication = replication;
     this.stream = stream;
     this.times = times;

@@ -260,7 +260,7 @@ final class RdbChannels {
     @Override
     public void failed(String reason) {
       LOG.warn("full sync of replica {} failed: {}", channel.remoteAddress(), reason);
-      Replication.close(channel);
+      ReplicaLinks.close(channel);
     }
   }
 
@@ -290,7 +290,7 @@ final class RdbChannels {
         // keepalives while it is still reading. On a closed socket, a keepalive would trigger a TCP
         // reset, and the client would lose the end of the RDB.
         if (!sent || !channel.resumesBases()) {
-          Replication.close(channel);
+          ReplicaLinks.close(channel);
         }
       });
     }
@@ -301,10 +301,10 @@ final class RdbChannels {
     @Override
     public void failed(ReplicaSender sender, String reason) {
       ring.submit(() -> {
-        Replication.close(channel);
+        ReplicaLinks.close(channel);
         Replica main = channel.main();
         if (main != null) {
-          Replication.close(main);
+          ReplicaLinks.close(main);
         }
       });
     }
@@ -329,7 +329,7 @@ final class RdbChannels {
     Replica main = channel.main();
     if (main != null
         && (channel.state() == Replica.State.HANDSHAKE || channel.state().awaitsBase())) {
-      Replication.close(main);
+      ReplicaLinks.close(main);
     }
   }
 
@@ -349,7 +349,7 @@ final class RdbChannels {
           && main.channel() == null
           && nowMillis - main.ackMillis() > timeoutMillis) {
         LOG.warn("timed out waiting for replica {} to request the dataset", main.remoteAddress());
-        Replication.close(main);
+        ReplicaLinks.close(main);
       }
     }
   }
@@ -361,7 +361,7 @@ final class RdbChannels {
       if (sender != null) {
         sender.close();
       }
-      Replication.close(channel);
+      ReplicaLinks.close(channel);
     }
   }
 }

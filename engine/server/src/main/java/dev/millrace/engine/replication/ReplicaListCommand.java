@@ -31,12 +31,12 @@ final class ReplicaListCommand {
   /** Work that waits until each of these clients has asked again. */
   private record Waiter(Set<Client> clients, Runnable work) {}
 
-  private final Replication replication;
+  private final ReplicaLinks replication;
   private final LagWatch lags;
   private final Map<Client, Long> askedMillis = new HashMap<>();
   private final List<Waiter> waiters = new ArrayList<>();
 
-  ReplicaListCommand(Replication replication, LagWatch lags) {
+  ReplicaListCommand(ReplicaLinks replication, LagWatch lags) {
     this.replication = replication;
     this.lags = lags;
   }

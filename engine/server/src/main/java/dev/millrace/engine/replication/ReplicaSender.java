@@ -63,7 +63,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     /** No ACK has arrived on this connection. The replica may still be loading its base. */
     UNKNOWN,
     CATCHING_UP,
-    IN_SYNC
+    CURRENT
   }
 
   private final Connection connection;
@@ -138,15 +138,15 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   }
 
   /** Ranks the replica's transfers, once it has sent an ACK. Executor thread. */
-  void rank(boolean isInSync) {
+  void rank(boolean hasPriority) {
     if (hasAcknowledged()) {
-      standing = isInSync ? Standing.IN_SYNC : Standing.CATCHING_UP;
+      standing = hasPriority ? Standing.CURRENT : Standing.CATCHING_UP;
     }
   }
 
   @Override
-  public boolean isInSync() {
-    return standing == Standing.IN_SYNC;
+  public boolean hasPriority() {
+    return standing == Standing.CURRENT;
   }
 
   /**

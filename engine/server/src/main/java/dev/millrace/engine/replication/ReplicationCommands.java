@@ -69,7 +69,7 @@ public final class ReplicationCommands implements CommandGroup {
   private static final CommandError BAD_TIMEOUT =
       new CommandError("ERR timeout is not an integer or out of range");
 
-  private final Replication replication;
+  private final ReplicaLinks replication;
   private final Role role;
   private final Failover failover;
   private final ShutdownProgress shutdown;
@@ -85,7 +85,7 @@ public final class ReplicationCommands implements CommandGroup {
    * @param otherReplicas handles {@code REPLCONF other-replicas}
    */
   public ReplicationCommands(
-      Replication replication,
+      ReplicaLinks replication,
       Role role,
       Failover failover,
       ShutdownProgress shutdown,

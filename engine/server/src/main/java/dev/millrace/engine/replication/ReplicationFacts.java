@@ -24,7 +24,7 @@ import java.util.function.LongSupplier;
 final class ReplicationFacts implements ReplicationStatus {
   private static final String NO_ID = "0".repeat(ReplicationId.LENGTH);
 
-  private final Replication replication;
+  private final ReplicaLinks replication;
   private final AbsenceWatch absences;
   private final LagWatch lags;
   private final Failover failover;
@@ -35,7 +35,7 @@ final class ReplicationFacts implements ReplicationStatus {
   private final LongSupplier clockMillis;
 
   ReplicationFacts(
-      Replication replication,
+      ReplicaLinks replication,
       AbsenceWatch absences,
       LagWatch lags,
       MinReplicas minReplicas,

@@ -41,7 +41,7 @@ final class Resyncs {
     }
   }
 
-  private final Replication master;
+  private final ReplicaLinks master;
   private final ReplicationStream stream;
   private final ReplicaFeeds feeds;
   private final FullSyncs fullSyncs;
@@ -57,7 +57,7 @@ final class Resyncs {
   private long partialErrorCount;
 
   Resyncs(
-      Replication master,
+      ReplicaLinks master,
       ReplicationStream stream,
       ReplicaFeeds feeds,
       FullSyncs fullSyncs,
@@ -415,7 +415,7 @@ final class Resyncs {
           @Override
           public void failed(String reason) {
             LOG.warn("full sync of replica {} failed: {}", replica.remoteAddress(), reason);
-            Replication.close(replica);
+            ReplicaLinks.close(replica);
           }
         },
         rest);

@@ -108,7 +108,7 @@ final class SegmentRequests {
     }
 
     @Override
-    public boolean isInSync() {
+    public boolean hasPriority() {
       return false;
     }
 

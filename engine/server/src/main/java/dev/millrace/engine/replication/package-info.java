@@ -1,7 +1,7 @@
 /**
- * The master side of replication. The entry point is {@code MasterSide}.
+ * The master side of replication. The entry point is {@code Serving}.
  *
- * <p>{@code Replication} serves PSYNC in one of three ways. {@code ResyncPolicy} chooses the way,
+ * <p>{@code ReplicaLinks} serves PSYNC in one of three ways. {@code ResyncPolicy} chooses the way,
  * and {@code ResyncAudit} records each decision with its rule and outcome.
  *
  * <ol>

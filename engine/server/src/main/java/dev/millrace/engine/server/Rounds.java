@@ -14,11 +14,11 @@ import dev.millrace.engine.limits.Limits;
 import dev.millrace.engine.persistence.DigestsAtOffset;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.persistence.WriteTimes;
-import dev.millrace.engine.pipeline.Executor;
+import dev.millrace.engine.pipeline.ExecutorLoop;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.Ticks;
 import dev.millrace.engine.pubsub.Outbox;
-import dev.millrace.engine.replication.Replication;
+import dev.millrace.engine.replication.ReplicaLinks;
 import dev.millrace.engine.tracking.Tracking;
 import java.util.List;
 
@@ -35,7 +35,7 @@ final class Rounds {
   private final Outbox outbox;
   private final DigestsAtOffset digests;
   private final WriteTimes writeTimes;
-  private final Replication replication;
+  private final ReplicaLinks replication;
   private final Following following;
   private final ServerLifecycle lifecycle;
   private final PausedExpiry pausedExpiry;
@@ -99,7 +99,7 @@ final class Rounds {
   }
 
   /** Installs the jobs and hooks on an executor that has not started yet. */
-  void attachTo(Executor executor, ServerStatistics statistics) {
+  void attachTo(ExecutorLoop executor, ServerStatistics statistics) {
     List<Periodic> periodics =
         List.of(
             replication,

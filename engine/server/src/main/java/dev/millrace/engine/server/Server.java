@@ -8,7 +8,7 @@ import dev.millrace.engine.core.PausedExpiry;
 import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.persistence.Storage;
-import dev.millrace.engine.pipeline.Executor;
+import dev.millrace.engine.pipeline.ExecutorLoop;
 import dev.millrace.engine.pipeline.ReplyPath;
 import dev.millrace.engine.plugin.DatasetContext;
 import dev.millrace.engine.plugin.Membership;
@@ -40,7 +40,7 @@ public final class Server {
   private final Subsystems subsystems;
   private final ServerLifecycle lifecycle;
   private final ShutdownWatchdog forcedEnd;
-  private final Executor executor;
+  private final ExecutorLoop executor;
   private final StartLoading loading;
   private final WarmUpHost warmUpHost;
   private final Runnable onFatal;
@@ -146,10 +146,10 @@ public final class Server {
     return core.shutdown().steps() + subsystems.storage().snapshots().progress();
   }
 
-  private static Executor newExecutor(Subsystems subsystems) {
+  private static ExecutorLoop newExecutor(Subsystems subsystems) {
     Core core = subsystems.core();
     Storage storage = subsystems.storage();
-    return new Executor(
+    return new ExecutorLoop(
         core.requests(),
         core.dataset().dispatching.serving(),
         core.clients(),

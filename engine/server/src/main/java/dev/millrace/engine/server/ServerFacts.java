@@ -8,7 +8,7 @@ import dev.millrace.engine.config.Release;
 import dev.millrace.engine.persistence.Snapshots;
 import dev.millrace.engine.plugin.Membership;
 import dev.millrace.engine.process.Supervision;
-import dev.millrace.engine.replication.Replication;
+import dev.millrace.engine.replication.ReplicaLinks;
 import dev.millrace.engine.warmup.WarmUp;
 import java.util.Locale;
 import java.util.Map;
@@ -30,7 +30,7 @@ final class ServerFacts implements ServerStatus {
   private final Supervision supervision;
   private final ClientListeners listeners;
 
-  private final Replication replication;
+  private final ReplicaLinks replication;
   private final Snapshots snapshots;
 
   private final ServerLifecycle lifecycle;
@@ -42,7 +42,7 @@ final class ServerFacts implements ServerStatus {
       RedisVersion version,
       Supervision supervision,
       ClientListeners listeners,
-      Replication replication,
+      ReplicaLinks replication,
       Snapshots snapshots,
       ServerLifecycle lifecycle,
       @Nullable Membership membership,

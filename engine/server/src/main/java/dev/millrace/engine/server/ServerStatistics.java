@@ -11,7 +11,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.process.Supervision;
-import dev.millrace.engine.replication.Replication;
+import dev.millrace.engine.replication.ReplicaLinks;
 import dev.millrace.engine.warmup.WarmUp;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +33,7 @@ final class ServerStatistics {
     Core core = server.core();
     Config config = core.config();
     ClientServices clients = server.clients();
-    Replication replication = server.master().replication();
+    ReplicaLinks replication = server.master().replication();
     ServerFacts facts =
         new ServerFacts(
             core.environment(),

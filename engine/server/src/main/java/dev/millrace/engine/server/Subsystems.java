@@ -13,7 +13,7 @@ import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.pipeline.Dispatcher;
 import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.plugin.Plugins;
-import dev.millrace.engine.replication.MasterSide;
+import dev.millrace.engine.replication.Serving;
 import java.io.IOException;
 import java.util.List;
 
@@ -27,7 +27,7 @@ record Subsystems(
     ClientServices clients,
     OwnObservers observers,
     Storage storage,
-    MasterSide master,
+    Serving master,
     Following following,
     Limits limits,
     ClientListeners listeners) {
@@ -56,7 +56,7 @@ record Subsystems(
     ClientServices clients = new ClientServices(core);
     OwnObservers observers = new OwnObservers(core, clients);
     Storage storage = new Storage(core, machine.bounds(), fatal);
-    MasterSide master = new MasterSide(core, storage);
+    Serving master = new Serving(core, storage);
     storage.setDisconnectReaders(master.replication()::closeReplicas);
     Limits limits =
         new Limits(core, machine.memory(), storage, master.minReplicas(), link, clients.tracking());

@@ -116,7 +116,7 @@ class TransferSocketTest {
     }
 
     @Override
-    public boolean isInSync() {
+    public boolean hasPriority() {
       return false;
     }
 
@@ -245,7 +245,7 @@ class TransferSocketTest {
     }
 
     @Override
-    public boolean isInSync() {
+    public boolean hasPriority() {
       return false;
     }
 

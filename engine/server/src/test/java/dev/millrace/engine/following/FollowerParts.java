@@ -38,8 +38,8 @@ import dev.millrace.engine.pipeline.RequestRing;
 import dev.millrace.engine.pipeline.Statistics;
 import dev.millrace.engine.recovery.CommandTrial;
 import dev.millrace.engine.recovery.StreamBatch;
-import dev.millrace.engine.replication.MasterSide;
-import dev.millrace.engine.replication.Replication;
+import dev.millrace.engine.replication.ReplicaLinks;
+import dev.millrace.engine.replication.Serving;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -65,8 +65,8 @@ public final class FollowerParts implements AutoCloseable {
   public final Dataset dataset = core.dataset();
   public final Storage storage = new Storage(core, StreamBounds.DEFAULT, () -> {});
   public final StreamStore store = storage.store();
-  private final MasterSide master = new MasterSide(core, storage);
-  public final Replication replication = master.replication();
+  private final Serving master = new Serving(core, storage);
+  public final ReplicaLinks replication = master.replication();
   public final ReplicationStream stream;
   public final Dispatcher dispatcher;
   public final StreamPipes pipes =

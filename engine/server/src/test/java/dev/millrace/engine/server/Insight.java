@@ -12,7 +12,7 @@ import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.Longs;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.pipeline.Dispatcher;
-import dev.millrace.engine.pipeline.Executor;
+import dev.millrace.engine.pipeline.ExecutorLoop;
 import dev.millrace.engine.pipeline.OutputBound;
 import dev.millrace.engine.pipeline.Share;
 import dev.millrace.engine.pipeline.Slice;
@@ -95,7 +95,7 @@ public final class Insight {
    * of that iteration are then in the replication stream, but their replies have not been sent yet.
    */
   public void afterRound(Runnable listener) {
-    Executor executor = get(server, "executor", Executor.class);
+    ExecutorLoop executor = get(server, "executor", ExecutorLoop.class);
     Runnable wakeLoops = get(executor, "network", Runnable.class);
     Runnable both =
         () -> {
@@ -107,7 +107,7 @@ public final class Insight {
 
   /** Registers a listener that runs just before the executor takes a round's replies. */
   public void beforeReplies(Runnable listener) {
-    Executor executor = get(server, "executor", Executor.class);
+    ExecutorLoop executor = get(server, "executor", ExecutorLoop.class);
     Runnable roundEnd = get(executor, "roundEnd", Runnable.class);
     Runnable both =
         () -> {
@@ -135,7 +135,7 @@ public final class Insight {
 
   /** Makes a client's commands wait at this many bytes of unread replies, instead of 64 MB. */
   public void limitUnreadReplies(long bytes) {
-    Object output = get(get(server, "executor", Executor.class), "output", Object.class);
+    Object output = get(get(server, "executor", ExecutorLoop.class), "output", Object.class);
     OutputBound smaller =
         new OutputBound() {
           @Override
@@ -172,7 +172,7 @@ public final class Insight {
   }
 
   private Slices slices() {
-    return get(get(server, "executor", Executor.class), "slices", Slices.class);
+    return get(get(server, "executor", ExecutorLoop.class), "slices", Slices.class);
   }
 
   /**
@@ -193,7 +193,7 @@ public final class Insight {
   }
 
   public Clients clients() {
-    return get(get(server, "executor", Executor.class), "clients", Clients.class);
+    return get(get(server, "executor", ExecutorLoop.class), "clients", Clients.class);
   }
 
   /** The client whose command is running, or null during the server's own work. */

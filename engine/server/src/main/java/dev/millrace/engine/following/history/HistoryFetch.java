@@ -13,7 +13,7 @@ import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.replication.Coverage;
 import dev.millrace.engine.replication.Coverage.FetchState;
-import dev.millrace.engine.replication.Replication;
+import dev.millrace.engine.replication.ReplicaLinks;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -37,7 +37,7 @@ public final class HistoryFetch implements Periodic {
 
   private final Config config;
   private final Storage storage;
-  private final Replication replication;
+  private final ReplicaLinks replication;
   private final CurrentLink link;
   private final MasterLinkSettings linkSettings;
   private final BooleanSupplier keepsHistory;
@@ -65,7 +65,7 @@ public final class HistoryFetch implements Periodic {
   public HistoryFetch(
       Config config,
       Storage storage,
-      Replication replication,
+      ReplicaLinks replication,
       CurrentLink link,
       MasterLinkSettings linkSettings,
       BooleanSupplier keepsHistory) {

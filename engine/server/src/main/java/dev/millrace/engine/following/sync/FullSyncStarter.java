@@ -81,7 +81,7 @@ public final class FullSyncStarter {
     FullSyncStore log =
         resumable != null
             ? resumable
-            : new FullSyncLog(terms.log(), offer.offset(), config.persistence::directory);
+            : new OneShotBaseStore(terms.log(), offer.offset(), config.persistence::directory);
     return new FullSync(
         config, executor, liveDataset, offer, terms, room, log, datasetSwitch, lostMaster);
   }

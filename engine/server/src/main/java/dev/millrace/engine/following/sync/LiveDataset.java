@@ -11,7 +11,7 @@ import dev.millrace.engine.following.queue.MasterStreamQueue;
 import dev.millrace.engine.following.queue.ReplicaPosition;
 import dev.millrace.engine.keyspace.UserData;
 import dev.millrace.engine.persistence.AofLifeCycle;
-import dev.millrace.engine.replication.Replication;
+import dev.millrace.engine.replication.ReplicaLinks;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -44,7 +44,7 @@ public final class LiveDataset {
   private final AofLifeCycle lifeCycle;
   private final BooleanSupplier isLogInUse;
 
-  private final Replication replication;
+  private final ReplicaLinks replication;
   private final LongSupplier clock;
 
   /**
@@ -60,7 +60,7 @@ public final class LiveDataset {
       KeyspaceSwap datasets,
       AofLifeCycle lifeCycle,
       BooleanSupplier isLogInUse,
-      Replication replication,
+      ReplicaLinks replication,
       LongSupplier clock) {
     this.link = link;
     this.loading = loading;

@@ -11,7 +11,7 @@ import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.persistence.AofLifeCycle;
 import dev.millrace.engine.persistence.CurrentAof;
-import dev.millrace.engine.replication.Replication;
+import dev.millrace.engine.replication.ReplicaLinks;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,7 +43,7 @@ public final class RollbackStart {
   private final Config config;
   private final AofLifeCycle lifeCycle;
   private final CurrentAof aof;
-  private final Replication replication;
+  private final ReplicaLinks replication;
   private final ReplicaCondition condition;
   private final Keyspace keyspace;
   private final LiveDataset liveDataset;
@@ -52,7 +52,7 @@ public final class RollbackStart {
       Config config,
       AofLifeCycle lifeCycle,
       CurrentAof aof,
-      Replication replication,
+      ReplicaLinks replication,
       ReplicaCondition condition,
       Keyspace keyspace,
       LiveDataset liveDataset) {

@@ -41,7 +41,7 @@ class PlantedServerMistakesTest {
 
   private static final Consumer<CodeBuilder> CLOSE_REPLICAS =
       code -> {
-        ClassDesc owner = ClassDesc.of("dev.millrace.engine.replication.Replication");
+        ClassDesc owner = ClassDesc.of("dev.millrace.engine.replication.ReplicaLinks");
         code.aload(0).invokevirtual(owner, "closeReplicas", MethodTypeDesc.ofDescriptor("()V"));
         code.return_();
       };
@@ -95,7 +95,7 @@ class PlantedServerMistakesTest {
     A_DEMOTION_DROPS_THE_END_OF_THE_STREAM(
         "withholds an acknowledged write",
         DEFAULT_SEEDS,
-        new Mutation("engine.replication.Replication", "finishReplicas", CLOSE_REPLICAS)),
+        new Mutation("engine.replication.ReplicaLinks", "finishReplicas", CLOSE_REPLICAS)),
     RECOVERY_IGNORES_TRANSACTIONS(
         "a part of a command or of a transaction",
         DEFAULT_SEEDS,
@@ -129,7 +129,7 @@ class PlantedServerMistakesTest {
     A_MASTER_FORGETS_A_PROVISIONAL_IDENTITY(
         "although it could",
         DEFAULT_SEEDS,
-        new Mutation("engine.replication.transfer.BaseFile", "completes", FALSE)),
+        new Mutation("aof.transfer.BaseFile", "completes", FALSE)),
     A_REPLICA_NEVER_OFFERS_ITS_PARTIAL_BASE(
         "although it could",
         DEFAULT_SEEDS,

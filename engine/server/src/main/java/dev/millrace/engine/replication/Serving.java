@@ -29,12 +29,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by: executor thread.
  */
-public final class MasterSide implements AutoCloseable {
+public final class Serving implements AutoCloseable {
   private final Core core;
   private final Storage storage;
   private final TransferThreads transfers;
   private final FullSyncs fullSyncs;
-  private final Replication replication;
+  private final ReplicaLinks replication;
   private final FeederPacing feederPacing;
   // A dedicated thread for saving replica positions, so that a slow fsync cannot block commands'
   // background work.
@@ -45,7 +45,7 @@ public final class MasterSide implements AutoCloseable {
   private final MinReplicas minReplicas;
 
   /** Creates the master side. Call before the threads of {@code storage} start. */
-  public MasterSide(Core core, Storage storage) {
+  public Serving(Core core, Storage storage) {
     this.core = core;
     this.storage = storage;
     Config config = core.config();
@@ -86,7 +86,7 @@ public final class MasterSide implements AutoCloseable {
             bytes -> Loading.isVisibleToClients(config, bytes),
             core.dataset().keyspace.skipped());
     replication =
-        new Replication(
+        new ReplicaLinks(
             store.stream(),
             new ReplicaFeeds(
                 store.backlog(), feeder, store.log(), transfers, core.commit(), storage.bounds()),
@@ -133,7 +133,7 @@ public final class MasterSide implements AutoCloseable {
     absences.loaded(core.clock().getAsLong());
   }
 
-  public Replication replication() {
+  public ReplicaLinks replication() {
     return replication;
   }
 

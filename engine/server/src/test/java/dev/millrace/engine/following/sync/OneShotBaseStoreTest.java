@@ -10,14 +10,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests where a replica stores the RDB of a full sync before loading it. */
-class FullSyncLogTest {
+class OneShotBaseStoreTest {
   @TempDir Path directory;
 
   @Test
   void shouldStoreTheRdbInAnUnlinkedFileWhenThereIsNoAof() throws Exception {
     byte[] dataset = new byte[700_000];
     new SplittableRandom(20261219).nextBytes(dataset);
-    try (FullSyncLog log = new FullSyncLog(null, 5, () -> directory)) {
+    try (OneShotBaseStore log = new OneShotBaseStore(null, 5, () -> directory)) {
       assertThat(log.draft()).isNull();
       log.store(Channels.newChannel(new ByteArrayInputStream(dataset)));
       assertThat(directory).isEmptyDirectory();

@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Owned by: executor thread.
  */
-public final class Executor implements Runnable {
+public final class ExecutorLoop implements Runnable {
   private static final long FINE_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private final Environment environment;
@@ -52,7 +52,7 @@ public final class Executor implements Runnable {
    *
    * @param keyspace used for prefetching
    */
-  public Executor(
+  public ExecutorLoop(
       RequestRing ring,
       Dispatcher dispatcher,
       Clients clients,

@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Owned by: executor thread.
  */
-public final class Replication implements Periodic {
-  private static final Logger LOG = LoggerFactory.getLogger(Replication.class);
+public final class ReplicaLinks implements Periodic {
+  private static final Logger LOG = LoggerFactory.getLogger(ReplicaLinks.class);
   private static final long SECOND_MILLIS = 1000;
 
   private final Environment environment;
@@ -59,7 +59,7 @@ public final class Replication implements Periodic {
   private final Cooldown tickInterval = new Cooldown(SECOND_MILLIS);
 
   /** Creates the replication state, taking the replication IDs from {@code position}. */
-  Replication(
+  ReplicaLinks(
       ReplicationStream stream,
       ReplicaFeeds feeds,
       DatasetPosition position,

@@ -5,7 +5,7 @@ import java.time.Duration;
 /**
  * Spaces transfers so that their average rate, over all threads, stays below a limit. Thread-safe.
  */
-final class RateLimit {
+final class StoreBandwidth {
   /**
    * Transfers up to this size count towards the rate but never wait, so that a lease renewal is not
    * delayed by a snapshot upload.
@@ -15,7 +15,7 @@ final class RateLimit {
   private final long bytesPerSecond;
   private double reservedUntilNanos = Double.NEGATIVE_INFINITY;
 
-  RateLimit(long bytesPerSecond) {
+  StoreBandwidth(long bytesPerSecond) {
     this.bytesPerSecond = bytesPerSecond;
   }
 

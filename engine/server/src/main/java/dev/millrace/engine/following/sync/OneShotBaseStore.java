@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by: the master link thread.
  */
-final class FullSyncLog implements FullSyncStore {
+final class OneShotBaseStore implements FullSyncStore {
 
   private final @Nullable SegmentedLog log;
   private final @Nullable BaseDraft draft;
@@ -35,7 +35,7 @@ final class FullSyncLog implements FullSyncStore {
    * @param offset the replication offset of the dataset
    * @param directory where the RDB is buffered if there is no AOF
    */
-  FullSyncLog(@Nullable SegmentedLog log, long offset, Supplier<Path> directory)
+  OneShotBaseStore(@Nullable SegmentedLog log, long offset, Supplier<Path> directory)
       throws IOException {
     this.log = log;
     this.draft = log == null ? null : log.drafts().newRestartBase(offset);
