@@ -26,7 +26,7 @@ public final class BaseDrafts {
    * deleted until the draft is installed or closed.
    *
    * <p>Before the snapshot can be installed, a segment must start exactly at that offset. The
-   * BASE_CUT event makes the journal (the AOF writer) start such a segment, if there is none.
+   * {@link JournalControl#ROLL} event makes the journal start such a segment, if there is none.
    *
    * @param expectedBytes the estimated size of the snapshot; on a nearly full volume, old segments
    *     are deleted to free this much space

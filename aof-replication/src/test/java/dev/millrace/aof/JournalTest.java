@@ -18,7 +18,6 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.OffsetRange;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
-import dev.millrace.backlog.StreamEvent;
 import dev.millrace.backlog.StreamRing;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -46,11 +45,11 @@ class JournalTest {
   private final List<Throwable> failures = new CopyOnWriteArrayList<>();
   private SegmentedLog log = LogFixture.fresh().log;
   private Backlog backlog = new Backlog(0, 1 << 16, 1 << 12, 1 << 20);
-  private StreamRing ring = newRing();
+  private StreamRing<JournalControl> ring = newRing();
   private Journal journal = start(LogFixture.OPTIONS);
 
-  private StreamRing newRing() {
-    return new StreamRing(
+  private StreamRing<JournalControl> newRing() {
+    return new StreamRing<>(
         Environment.SYSTEM, 16, (thread, event, failure) -> failures.add(failure));
   }
 
@@ -97,13 +96,13 @@ class JournalTest {
     ring.tryPublishAppended(stream.end(), 0);
   }
 
-  private void control(StreamEvent.Kind kind, Object payload) {
+  private void control(JournalControl control) {
     await().pollInSameThread().until(() -> ring.flush() || ring.hasRoom());
-    assertThat(ring.tryPublishControl(kind, stream.end(), 0, payload)).isTrue();
+    assertThat(ring.tryPublishControl(control, stream.end(), 0)).isTrue();
   }
 
   private void stop() {
-    control(StreamEvent.Kind.STOP, journal);
+    control(new JournalControl.Stop(journal));
     drain();
     assertThat(journal.state()).isEqualTo(JournalState.STOPPED);
   }
@@ -121,7 +120,7 @@ class JournalTest {
   void l1_segmentsContainExactlyTheReplicationStream() throws IOException {
     for (int i = 0; i < 2000; i++) {
       if (i % 250 == 0) {
-        control(StreamEvent.Kind.ROLL, "");
+        control(JournalControl.ROLL);
         append(stream.add(TestStream.select(0)));
       }
       append(stream.next());
@@ -148,7 +147,7 @@ class JournalTest {
     for (int i = 0; i < 3000; i++) {
       append(stream.next());
       if (random.nextInt(100) == 0) {
-        control(StreamEvent.Kind.SYNC_REQUEST, (DurableListener) offset -> {});
+        control(new JournalControl.Fsync(offset -> {}));
       }
       long durableNow = log.durableOffset();
       long writtenNow = log.writtenOffset();
@@ -188,7 +187,7 @@ class JournalTest {
           return journal.state() == JournalState.DISK_FULL;
         });
     assertThat(log.writtenOffset()).isLessThan(stream.end());
-    control(StreamEvent.Kind.ROLL, "");
+    control(JournalControl.ROLL);
     append(stream.add(TestStream.select(0)));
     store.setCapacity(store.used() + 100_000);
     stop();
@@ -201,7 +200,7 @@ class JournalTest {
   private void writeSegmentsAndBase() throws IOException {
     for (int i = 0; i < 4; i++) {
       append(stream.next());
-      control(StreamEvent.Kind.ROLL, "");
+      control(JournalControl.ROLL);
     }
     drain();
     BaseDraft draft = log.drafts().newBase(stream.end(), 0);
@@ -228,7 +227,7 @@ class JournalTest {
   @Test
   void shouldReserveDiskSpaceForASnapshotInProgress() throws IOException {
     append(stream.next());
-    control(StreamEvent.Kind.BASE_CUT, "");
+    control(JournalControl.ROLL);
     drain();
     int baseBytes = 3000;
     BaseDraft draft = log.drafts().newBase(stream.end(), baseBytes);
@@ -254,7 +253,7 @@ class JournalTest {
     writeSegmentsAndBase();
     ReplicationHistory fork =
         log.history().fork(ReplicationId.random(new SplittableRandom(1)), stream.end());
-    control(StreamEvent.Kind.REPLICATION_ID, fork);
+    control(new JournalControl.ChangeHistory(fork));
     append(stream.next());
     stop();
     assertThat(log.bases()).hasSize(1);
@@ -288,7 +287,7 @@ class JournalTest {
   @Test
   void shouldDeleteSegmentsImmediatelyWhenRetentionIsLowered() throws IOException {
     writeSegmentsAndBase();
-    control(StreamEvent.Kind.CONFIGURE, LogFixture.OPTIONS.withRetention(0, Long.MAX_VALUE));
+    control(new JournalControl.Configure(LogFixture.OPTIONS.withRetention(0, Long.MAX_VALUE)));
     drain();
     assertThat(log.segments()).hasSize(1);
     stop();
@@ -297,7 +296,7 @@ class JournalTest {
   @Test
   void shouldTreatAFailedFsyncAsFatal() {
     append(stream.next());
-    control(StreamEvent.Kind.SYNC_REQUEST, (DurableListener) offset -> {});
+    control(new JournalControl.Fsync(offset -> {}));
     drain();
     long before = durable.get();
     AtomicInteger tries = new AtomicInteger();
@@ -307,9 +306,9 @@ class JournalTest {
           return true;
         };
     append(stream.next());
-    control(StreamEvent.Kind.SYNC_REQUEST, (DurableListener) offset -> failures.add(new Error()));
+    control(new JournalControl.Fsync(offset -> failures.add(new Error())));
     append(stream.next());
-    control(StreamEvent.Kind.SYNC_REQUEST, (DurableListener) offset -> failures.add(new Error()));
+    control(new JournalControl.Fsync(offset -> failures.add(new Error())));
     drain();
     assertThat(journal.state()).isEqualTo(JournalState.FAILED);
     assertThat(states).containsExactly(JournalState.FAILED);
@@ -329,7 +328,7 @@ class JournalTest {
       // Cause an fsync, which will fail. "appendfsync always" fsyncs after the write, and
       // "everysec" fsyncs on the switch to a new segment.
       append(stream.next());
-      control(StreamEvent.Kind.ROLL, "");
+      control(JournalControl.ROLL);
       await().pollInSameThread().until(() -> ring.flush() && durable.get() == stream.end());
       // The journal reports its recovery only after the step that has made the offset durable.
       drain();
@@ -358,7 +357,7 @@ class JournalTest {
     }
     drain();
     backlog.trim();
-    control(StreamEvent.Kind.SYNC_REQUEST, (DurableListener) offset -> failures.add(new Error()));
+    control(new JournalControl.Fsync(offset -> failures.add(new Error())));
     drain();
     assertThat(journal.state()).isEqualTo(JournalState.FAILED);
     assertThat(durable.get()).isEqualTo(before);
@@ -366,7 +365,7 @@ class JournalTest {
 
   @Test
   void shouldIgnoreAStopEventMeantForThePreviousJournal() throws IOException {
-    control(StreamEvent.Kind.STOP, "a journal that gave up before it read this");
+    control(new JournalControl.Stop(null));
     append(stream.next());
     drain();
     assertThat(journal.state()).isEqualTo(JournalState.RUNNING);
@@ -378,7 +377,7 @@ class JournalTest {
   void shouldRecordReplicationIdChangesAndResyncDecisions() {
     ReplicationHistory fork =
         log.history().fork(ReplicationId.random(new SplittableRandom(1)), stream.end());
-    control(StreamEvent.Kind.REPLICATION_ID, fork);
+    control(new JournalControl.ChangeHistory(fork));
     ResyncDecision decision =
         ResyncPolicy.decide(
             new ResyncRequest(
@@ -388,7 +387,7 @@ class JournalTest {
                 true,
                 new ResyncSources(
                     fork, 0, null, new OffsetRange(0, 0), 0, RetentionLimit.SIZE, 0, 0)));
-    control(StreamEvent.Kind.CONTROL, decision);
+    control(new JournalControl.ResyncDecided(decision));
     stop();
     assertThat(log.history()).isEqualTo(fork);
     assertThat(ledger.all())
@@ -407,7 +406,7 @@ class JournalTest {
     for (int i = 0; i < 400; i++) {
       append(stream.next());
       if (i % 100 == 99) {
-        control(StreamEvent.Kind.ROLL, "");
+        control(JournalControl.ROLL);
         append(stream.add(TestStream.select(0)));
       }
     }

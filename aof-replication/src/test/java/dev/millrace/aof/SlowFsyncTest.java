@@ -30,9 +30,9 @@ class SlowFsyncTest {
   private final TestStream stream = new TestStream(7);
   private final SegmentedLog log;
   private final Backlog backlog = new Backlog(0, 0, 1 << 12, 1 << 20);
-  private final StreamRing ring =
-      new StreamRing(Environment.SYSTEM, 16, (thread, event, failure) -> {});
-  private final EventPoller<StreamEvent> events = ring.addPoller();
+  private final StreamRing<JournalControl> ring =
+      new StreamRing<>(Environment.SYSTEM, 16, (thread, event, failure) -> {});
+  private final EventPoller<StreamEvent<JournalControl>> events = ring.addPoller();
   private final ArrayDeque<Runnable> cycles = new ArrayDeque<>();
   private final List<Long> durable = new ArrayList<>();
   private final Journal journal;
@@ -59,8 +59,8 @@ class SlowFsyncTest {
     deliver();
   }
 
-  private void control(StreamEvent.Kind kind, Object payload) throws Exception {
-    ring.tryPublishControl(kind, stream.end(), 0, payload);
+  private void control(JournalControl control) throws Exception {
+    ring.tryPublishControl(control, stream.end(), 0);
     deliver();
   }
 
@@ -77,7 +77,7 @@ class SlowFsyncTest {
    */
   private void fill(int segments) throws Exception {
     for (int i = 0; i < segments; i++) {
-      control(StreamEvent.Kind.ROLL, "");
+      control(JournalControl.ROLL);
       append(stream.add(TestStream.select(0)));
       nanos += SECOND_NANOS;
       append(stream.next());
@@ -108,7 +108,7 @@ class SlowFsyncTest {
 
   @Test
   void shouldFsyncALongWriteInPiecesButReportItDurableOnlyAsAWhole() throws Exception {
-    control(StreamEvent.Kind.CONFIGURE, LogFixture.OPTIONS.withFsync(FsyncPolicy.ALWAYS));
+    control(new JournalControl.Configure(LogFixture.OPTIONS.withFsync(FsyncPolicy.ALWAYS)));
     List<Long> writtenAtFsyncs = new ArrayList<>();
     store.syncFails =
         name -> name.startsWith("stream-") && !writtenAtFsyncs.add(log.writtenOffset());
@@ -179,7 +179,7 @@ class SlowFsyncTest {
     fill(Journal.UNSYNCED_SEGMENTS_MAX + 1);
     assertThat(log.fsyncs().count()).isZero();
 
-    control(StreamEvent.Kind.ROLL, "");
+    control(JournalControl.ROLL);
 
     assertThat(log.fsyncs().count()).isOne();
     runPendingFsyncs();
@@ -226,7 +226,7 @@ class SlowFsyncTest {
   void shouldCompleteASyncRequestOnlyAfterTheFsync() throws Exception {
     fill(2);
     List<Long> completed = new ArrayList<>();
-    control(StreamEvent.Kind.SYNC_REQUEST, (DurableListener) completed::add);
+    control(new JournalControl.Fsync(completed::add));
     assertThat(completed).isEmpty();
 
     runPendingFsyncs();
@@ -238,7 +238,7 @@ class SlowFsyncTest {
   void shouldCompletePendingFsyncsBeforeStopping() throws Exception {
     fill(3);
 
-    control(StreamEvent.Kind.STOP, journal);
+    control(new JournalControl.Stop(journal));
     runPendingFsyncs();
 
     assertThat(journal.state()).isEqualTo(JournalState.STOPPED);

@@ -4,7 +4,7 @@ import com.lmax.disruptor.ExceptionHandler;
 import org.jspecify.annotations.Nullable;
 
 /** Reports a ring consumer's exceptions to the listener. Owned by: the consumer's thread. */
-final class FailureReport implements ExceptionHandler<StreamEvent> {
+final class FailureReport implements ExceptionHandler<StreamEvent<?>> {
   private final String threadName;
   private final StreamRing.ConsumerFailureListener listener;
 
@@ -14,7 +14,8 @@ final class FailureReport implements ExceptionHandler<StreamEvent> {
   }
 
   @Override
-  public void handleEventException(Throwable failure, long sequence, @Nullable StreamEvent event) {
+  public void handleEventException(
+      Throwable failure, long sequence, @Nullable StreamEvent<?> event) {
     // A null event means that onTimeout() threw.
     listener.onConsumerFailure(threadName, event == null ? "timeout" : event.toString(), failure);
   }

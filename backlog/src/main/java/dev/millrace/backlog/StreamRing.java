@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
  * Delivers published offsets and control events, in order, to the journal (which writes the AOF)
  * and the feeder (which wakes the replicas' senders). The stream bytes stay in the backlog.
  *
- * <p>The executor never blocks here (law L6). While the ring is full, {@link
- * StreamEvent.Kind#APPENDED} events are coalesced into the newest offset, and control events wait
- * in order in a bounded queue (law L7). {@link #flush} publishes pending events and must be called
- * in every iteration of the executor's loop.
+ * <p>The executor never blocks here (law L6). While the ring is full, events without an action are
+ * coalesced into the newest offset, and control events wait in order in a bounded queue (law L7).
+ * {@link #flush} publishes pending events and must be called in every iteration of the executor's
+ * loop.
  *
  * <p>Each consumer runs on its own thread and sees every published event. If a consumer throws, the
  * failure is reported and the consumer receives the next event. No bytes are skipped, because each
@@ -26,8 +26,10 @@ import org.jspecify.annotations.Nullable;
  * (see {@link Pace}).
  *
  * <p>Owned by: executor thread, from the first publish on.
+ *
+ * @param <C> the actions that control events carry
  */
-public final class StreamRing implements AutoCloseable {
+public final class StreamRing<C> implements AutoCloseable {
   /** Maximum number of control events queued while the ring is full. */
   public static final int WAITING_CONTROLS_MAX = 1024;
 
@@ -36,20 +38,19 @@ public final class StreamRing implements AutoCloseable {
 
   private final Environment environment;
   private final AdaptiveWaitStrategy waitStrategy;
-  private final RingBuffer<StreamEvent> ring;
+  private final RingBuffer<StreamEvent<C>> ring;
   private final ConsumerFailureListener failures;
   private final List<Consumer> consumers = new ArrayList<>();
   private boolean started;
 
   // Events that wait because the ring is full. The control events are published first. One APPENDED
   // event with the newest offset follows them.
-  private final ArrayDeque<StreamEvent> waitingControls = new ArrayDeque<>();
+  private final ArrayDeque<StreamEvent<C>> waitingControls = new ArrayDeque<>();
   private long waitingAppended = NOTHING;
   private int waitingAppendedDb;
   private long lastOffset;
-  private long coalesced;
 
-  private record Consumer(BatchEventProcessor<StreamEvent> processor, Thread thread, Pace pace) {}
+  private record Consumer(BatchEventProcessor<?> processor, Thread thread, Pace pace) {}
 
   /** Receives consumer exceptions. Called on the consumer's thread, and must not throw. */
   @FunctionalInterface
@@ -75,13 +76,13 @@ public final class StreamRing implements AutoCloseable {
    *
    * @return the consumer's wake-up settings; by default the consumer is woken for every event
    */
-  public Pace addConsumer(String threadName, EventHandler<StreamEvent> handler) {
+  public Pace addConsumer(String threadName, EventHandler<StreamEvent<C>> handler) {
     Check.that(!started, "a consumer was added to a running ring");
     // Limit a batch to half of the ring. A consumer frees its entries only when the batch ends, and
     // the producer needs free entries in the meantime.
     int batchMax = Math.max(1, ring.getBufferSize() / 2);
     Pace pace = new Pace(environment, ring.newBarrier(), waitStrategy);
-    BatchEventProcessor<StreamEvent> processor =
+    BatchEventProcessor<StreamEvent<C>> processor =
         new BatchEventProcessorBuilder().setMaxBatchSize(batchMax).build(ring, pace, handler);
     processor.setExceptionHandler(new FailureReport(threadName, failures));
     ring.addGatingSequences(processor.getSequence());
@@ -91,9 +92,9 @@ public final class StreamRing implements AutoCloseable {
   }
 
   /** Adds a consumer that polls from its own loop. Call before {@link #start}. */
-  public EventPoller<StreamEvent> addPoller() {
+  public EventPoller<StreamEvent<C>> addPoller() {
     Check.that(!started, "a consumer was added to a running ring");
-    EventPoller<StreamEvent> poller = ring.newPoller();
+    EventPoller<StreamEvent<C>> poller = ring.newPoller();
     ring.addGatingSequences(poller.getSequence());
     return poller;
   }
@@ -124,11 +125,8 @@ public final class StreamRing implements AutoCloseable {
   public boolean tryPublishAppended(long offset, int selectedDb) {
     checkOffset(offset);
     if (flush() && ring.hasAvailableCapacity(1)) {
-      publish(StreamEvent.Kind.APPENDED, offset, selectedDb, null);
+      publish(offset, selectedDb, null);
       return true;
-    }
-    if (waitingAppended != NOTHING) {
-      coalesced++;
     }
     waitingAppended = offset;
     waitingAppendedDb = selectedDb;
@@ -140,26 +138,21 @@ public final class StreamRing implements AutoCloseable {
    *
    * @return false if the queue is full and the event was rejected; see {@link #hasRoom}
    */
-  public boolean tryPublishControl(
-      StreamEvent.Kind kind, long offset, int selectedDb, @Nullable Object payload) {
-    Check.that(kind != StreamEvent.Kind.APPENDED, "APPENDED is no control event");
+  public boolean tryPublishControl(C control, long offset, int selectedDb) {
     boolean flushed = flush();
     if (flushed && ring.hasAvailableCapacity(1)) {
       checkOffset(offset);
-      publish(kind, offset, selectedDb, payload);
+      publish(offset, selectedDb, control);
       return true;
     }
     if (!hasRoom()) {
       return false;
     }
     checkOffset(offset);
-    if (waitingAppended != NOTHING) {
-      // Drop the pending APPENDED event, because the control event's offset is at least as high.
-      coalesced++;
-      waitingAppended = NOTHING;
-    }
-    StreamEvent event = new StreamEvent();
-    event.set(kind, offset, selectedDb, payload);
+    // Drop the pending APPENDED event, because the control event's offset is at least as high.
+    waitingAppended = NOTHING;
+    StreamEvent<C> event = new StreamEvent<>();
+    event.set(offset, selectedDb, control);
     waitingControls.addLast(event);
     return true;
   }
@@ -171,13 +164,13 @@ public final class StreamRing implements AutoCloseable {
    */
   public boolean flush() {
     while (!waitingControls.isEmpty() && ring.hasAvailableCapacity(1)) {
-      StreamEvent event = waitingControls.removeFirst();
-      publish(event.kind(), event.offset(), event.selectedDb(), event.payload());
+      StreamEvent<C> event = waitingControls.removeFirst();
+      publish(event.offset(), event.selectedDb(), event.control());
     }
     if (waitingAppended != NOTHING && waitingControls.isEmpty() && ring.hasAvailableCapacity(1)) {
       long offset = waitingAppended;
       waitingAppended = NOTHING;
-      publish(StreamEvent.Kind.APPENDED, offset, waitingAppendedDb, null);
+      publish(offset, waitingAppendedDb, null);
     }
     return waitingControls.isEmpty() && waitingAppended == NOTHING;
   }
@@ -200,16 +193,6 @@ public final class StreamRing implements AutoCloseable {
   /** Returns the number of control events that are queued because the ring is full. */
   public int waitingControls() {
     return waitingControls.size();
-  }
-
-  /** Returns how many APPENDED events were merged into a later event because the ring was full. */
-  public long coalescedEvents() {
-    return coalesced;
-  }
-
-  /** Number of free ring entries. */
-  public long remainingCapacity() {
-    return ring.remainingCapacity();
   }
 
   /**
@@ -244,12 +227,12 @@ public final class StreamRing implements AutoCloseable {
     }
   }
 
-  private void publish(StreamEvent.Kind kind, long offset, int db, @Nullable Object payload) {
+  private void publish(long offset, int db, @Nullable C control) {
     long sequence = ring.next();
     // Nothing may throw between next() and publish(), because an unpublished entry blocks the ring.
-    ring.get(sequence).set(kind, offset, db, payload);
+    ring.get(sequence).set(offset, db, control);
     ring.publish(sequence);
-    if (kind != StreamEvent.Kind.APPENDED) {
+    if (control != null) {
       for (int i = 0; i < consumers.size(); i++) {
         consumers.get(i).pace.wakeUp();
       }

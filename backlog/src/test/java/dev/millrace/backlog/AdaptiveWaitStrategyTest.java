@@ -67,7 +67,8 @@ class AdaptiveWaitStrategyTest {
   @Tag("long")
   void shouldWakeAWaiterLongBeforeItsDeadline() throws Exception {
     AdaptiveWaitStrategy waiting = new AdaptiveWaitStrategy(Environment.SYSTEM);
-    RingBuffer<StreamEvent> ring = RingBuffer.createMultiProducer(StreamEvent::new, 8, waiting);
+    RingBuffer<StreamEvent<Object>> ring =
+        RingBuffer.createMultiProducer(StreamEvent::new, 8, waiting);
     Sequence consumed = new Sequence();
     ring.addGatingSequences(consumed);
     AtomicBoolean woken = new AtomicBoolean();
@@ -132,7 +133,8 @@ class AdaptiveWaitStrategyTest {
   @Test
   void shouldWakeAConsumerWhenItsBarrierIsAlerted() throws Exception {
     AdaptiveWaitStrategy waiting = new AdaptiveWaitStrategy(Environment.SYSTEM);
-    RingBuffer<StreamEvent> ring = RingBuffer.createSingleProducer(StreamEvent::new, 8, waiting);
+    RingBuffer<StreamEvent<Object>> ring =
+        RingBuffer.createSingleProducer(StreamEvent::new, 8, waiting);
     SequenceBarrier barrier = ring.newBarrier();
     AtomicReference<Throwable> thrown = new AtomicReference<>();
 
@@ -157,7 +159,8 @@ class AdaptiveWaitStrategyTest {
   @Test
   void shouldWaitForTheUpstreamConsumer() throws Exception {
     AdaptiveWaitStrategy waiting = new AdaptiveWaitStrategy(Environment.SYSTEM);
-    RingBuffer<StreamEvent> ring = RingBuffer.createSingleProducer(StreamEvent::new, 8, waiting);
+    RingBuffer<StreamEvent<Object>> ring =
+        RingBuffer.createSingleProducer(StreamEvent::new, 8, waiting);
     Sequence before = new Sequence();
     SequenceBarrier barrier = ring.newBarrier(before);
     ring.publish(ring.next());

@@ -24,9 +24,9 @@ public class ControlEventStress {
   private static final Integer TWO = 2;
   private static final Integer THREE = 3;
 
-  private final StreamRing ring =
-      new StreamRing(Environment.SYSTEM, 1, (thread, event, failure) -> {});
-  private final EventPoller<StreamEvent> poller = ring.addPoller();
+  private final StreamRing<Integer> ring =
+      new StreamRing<>(Environment.SYSTEM, 1, (thread, event, failure) -> {});
+  private final EventPoller<StreamEvent<Integer>> poller = ring.addPoller();
 
   /**
    * Publishes three events to a ring with one slot. The second event may have to wait in the
@@ -34,9 +34,9 @@ public class ControlEventStress {
    */
   @Actor
   public void executor() {
-    ring.tryPublishControl(StreamEvent.Kind.ROLL, 10, 1, ONE);
-    ring.tryPublishControl(StreamEvent.Kind.ROLL, 20, 2, TWO);
-    ring.tryPublishControl(StreamEvent.Kind.ROLL, 30, 3, THREE);
+    ring.tryPublishControl(ONE, 10, 1);
+    ring.tryPublishControl(TWO, 20, 2);
+    ring.tryPublishControl(THREE, 30, 3);
   }
 
   /** Polls twice. */
@@ -50,7 +50,7 @@ public class ControlEventStress {
     int[] seen = new int[1];
     try {
       poller.poll((event, sequence, endOfBatch) -> {
-        if (event.payload() instanceof Integer payload && payload == event.selectedDb()) {
+        if (event.control() instanceof Integer payload && payload == event.selectedDb()) {
           seen[0] = (int) event.offset() + payload;
         } else {
           seen[0] = -1;

@@ -19,7 +19,7 @@ class StreamRingTest {
   private final List<String> failures = Collections.synchronizedList(new ArrayList<>());
 
   /** A consumer that records its events. It can be blocked at the first event. */
-  private static final class Recorder implements EventHandler<StreamEvent> {
+  private static final class Recorder implements EventHandler<StreamEvent<String>> {
     final List<String> seen = Collections.synchronizedList(new ArrayList<>());
     final CountDownLatch unblocked;
     final AtomicInteger idle = new AtomicInteger();
@@ -30,11 +30,12 @@ class StreamRingTest {
     }
 
     @Override
-    public void onEvent(StreamEvent event, long sequence, boolean endOfBatch) throws Exception {
+    public void onEvent(StreamEvent<String> event, long sequence, boolean endOfBatch)
+        throws Exception {
       thread = Thread.currentThread().getName();
       unblocked.await();
       seen.add(event.toString());
-      if ("throw".equals(event.payload())) {
+      if ("throw".equals(event.control())) {
         throw new IllegalStateException("as asked");
       }
     }
@@ -45,10 +46,10 @@ class StreamRingTest {
     }
   }
 
-  private StreamRing ring(int capacity, Recorder... recorders) {
+  private StreamRing<String> ring(int capacity, Recorder... recorders) {
 
-    StreamRing ring =
-        new StreamRing(
+    StreamRing<String> ring =
+        new StreamRing<>(
             Environment.SYSTEM,
             capacity,
             (thread, event, failure) -> failures.add(thread + ": " + event + ": " + failure));
@@ -63,7 +64,7 @@ class StreamRingTest {
    * Flushes the ring until all events are consumed. Runs on the test thread, because the ring
    * allows only one publisher thread.
    */
-  private static void drain(StreamRing ring) {
+  private static void drain(StreamRing<String> ring) {
     long start = System.nanoTime();
     while (!ring.flush() || !ring.isDrained()) {
       Thread.onSpinWait();
@@ -75,13 +76,13 @@ class StreamRingTest {
   void shouldDeliverEveryEventOnEachConsumerThread() {
     Recorder journal = new Recorder(false);
     Recorder feeder = new Recorder(false);
-    try (StreamRing ring = ring(8, journal, feeder)) {
+    try (StreamRing<String> ring = ring(8, journal, feeder)) {
       assertThat(ring.tryPublishAppended(10, 0)).isTrue();
-      assertThat(ring.tryPublishControl(StreamEvent.Kind.ROLL, 10, 2, "new")).isTrue();
+      assertThat(ring.tryPublishControl("ROLL", 10, 2)).isTrue();
       assertThat(ring.tryPublishAppended(25, 2)).isTrue();
       await().until(() -> journal.seen.size() == 3 && feeder.seen.size() == 3);
       assertThat(journal.seen)
-          .containsExactly("APPENDED at 10 db 0", "ROLL at 10 db 2 new", "APPENDED at 25 db 2")
+          .containsExactly("APPENDED at 10 db 0", "ROLL at 10 db 2", "APPENDED at 25 db 2")
           .isEqualTo(feeder.seen);
       assertThat(journal.thread).isEqualTo("consumer-0");
       assertThat(feeder.thread).isEqualTo("consumer-1");
@@ -91,7 +92,7 @@ class StreamRingTest {
   @Test
   void shouldWakeASleepingConsumerForAControlEvent() {
     Recorder journal = new Recorder(false);
-    try (StreamRing ring = new StreamRing(Environment.SYSTEM, 8, (_, _, _) -> {})) {
+    try (StreamRing<String> ring = new StreamRing<>(Environment.SYSTEM, 8, (_, _, _) -> {})) {
       Pace pace = ring.addConsumer("napping", journal);
       pace.napNanos(Long.MAX_VALUE / 2);
       ring.start();
@@ -99,7 +100,7 @@ class StreamRingTest {
       pace.napNanos(0);
 
       ring.tryPublishAppended(10, 0);
-      ring.tryPublishControl(StreamEvent.Kind.SYNC_REQUEST, 10, 0, null);
+      ring.tryPublishControl("SYNC_REQUEST", 10, 0);
 
       await().until(() -> journal.seen.size() == 2);
       assertThat(journal.seen).containsExactly("APPENDED at 10 db 0", "SYNC_REQUEST at 10 db 0");
@@ -115,17 +116,16 @@ class StreamRingTest {
   @Test
   void aFullRingShouldCoalesceOnlyAppendEvents() {
     Recorder slow = new Recorder(true);
-    try (StreamRing ring = ring(2, slow)) {
+    try (StreamRing<String> ring = ring(2, slow)) {
       assertThat(ring.tryPublishAppended(1, 0)).isTrue();
       assertThat(ring.tryPublishAppended(2, 0)).isTrue();
       assertThat(ring.tryPublishAppended(3, 0)).isFalse();
       assertThat(ring.tryPublishAppended(4, 0)).isFalse();
-      assertThat(ring.tryPublishControl(StreamEvent.Kind.ROLL, 5, 1, null)).isTrue();
-      assertThat(ring.tryPublishControl(StreamEvent.Kind.SYNC_REQUEST, 5, 1, null)).isTrue();
+      assertThat(ring.tryPublishControl("ROLL", 5, 1)).isTrue();
+      assertThat(ring.tryPublishControl("SYNC_REQUEST", 5, 1)).isTrue();
       assertThat(ring.tryPublishAppended(6, 1)).isFalse();
       assertThat(ring.tryPublishAppended(7, 3)).isFalse();
       assertThat(ring.waitingControls()).isEqualTo(2);
-      assertThat(ring.coalescedEvents()).isEqualTo(3);
       assertThat(ring.flush()).isFalse();
       assertThat(ring.isDrained()).isFalse();
 
@@ -145,9 +145,9 @@ class StreamRingTest {
   @Test
   void l7_theControlEventQueueIsBounded() {
     Recorder slow = new Recorder(true);
-    try (StreamRing ring = ring(1, slow)) {
+    try (StreamRing<String> ring = ring(1, slow)) {
       int taken = 0;
-      while (ring.tryPublishControl(StreamEvent.Kind.CONTROL, taken, 0, null)) {
+      while (ring.tryPublishControl("CONTROL", taken, 0)) {
         taken++;
         assertThat(taken).isLessThanOrEqualTo(StreamRing.WAITING_CONTROLS_MAX + 1);
       }
@@ -172,12 +172,12 @@ class StreamRingTest {
     Recorder feeder = new Recorder(false);
     List<String> controls = new ArrayList<>();
     long offset = 0;
-    try (StreamRing ring = ring(4, journal, feeder)) {
+    try (StreamRing<String> ring = ring(4, journal, feeder)) {
       for (int i = 0; i < 20_000; i++) {
         offset += random.nextInt(100);
         if (random.nextInt(20) == 0) {
-          if (ring.tryPublishControl(StreamEvent.Kind.ROLL, offset, 0, i)) {
-            controls.add("ROLL at " + offset + " db 0 " + i);
+          if (ring.tryPublishControl("ROLL " + i, offset, 0)) {
+            controls.add("ROLL " + i + " at " + offset + " db 0");
           }
         } else {
           ring.tryPublishAppended(offset, 0);
@@ -203,19 +203,19 @@ class StreamRingTest {
   @Test
   void shouldReportAThrowingConsumerAndContinue() {
     Recorder journal = new Recorder(false);
-    try (StreamRing ring = ring(4, journal)) {
-      ring.tryPublishControl(StreamEvent.Kind.CONTROL, 1, 0, "throw");
+    try (StreamRing<String> ring = ring(4, journal)) {
+      ring.tryPublishControl("throw", 1, 0);
       ring.tryPublishAppended(2, 0);
       await().until(() -> journal.seen.size() == 2);
       assertThat(failures).hasSize(1);
-      assertThat(failures.getFirst()).startsWith("consumer-0: CONTROL at 1").contains("as asked");
+      assertThat(failures.getFirst()).startsWith("consumer-0: throw at 1").contains("as asked");
     }
   }
 
   @Test
   void shouldCallIdleConsumersWhenTheWaitTimesOut() {
     Recorder journal = new Recorder(false);
-    try (StreamRing ring = ring(4, journal)) {
+    try (StreamRing<String> ring = ring(4, journal)) {
       await().until(() -> journal.idle.get() >= 3);
       ring.tryPublishAppended(1, 0);
       await().until(() -> journal.seen.size() == 1);
@@ -225,11 +225,9 @@ class StreamRingTest {
 
   @Test
   void shouldRejectADecreasingOffset() {
-    try (StreamRing ring = ring(4, new Recorder(false))) {
+    try (StreamRing<String> ring = ring(4, new Recorder(false))) {
       ring.tryPublishAppended(5, 0);
       assertThatThrownBy(() -> ring.tryPublishAppended(4, 0)).hasMessageContaining("follows");
-      assertThatThrownBy(() -> ring.tryPublishControl(StreamEvent.Kind.APPENDED, 6, 0, null))
-          .hasMessageContaining("no control");
     }
   }
 

@@ -3,6 +3,7 @@ package dev.millrace.bench;
 import dev.millrace.aof.DurableListener;
 import dev.millrace.aof.FsyncPolicy;
 import dev.millrace.aof.Journal;
+import dev.millrace.aof.JournalControl;
 import dev.millrace.aof.JournalState;
 import dev.millrace.aof.LogForReplicas;
 import dev.millrace.aof.LogOptions;
@@ -11,7 +12,6 @@ import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
-import dev.millrace.backlog.StreamEvent;
 import dev.millrace.backlog.StreamRing;
 import dev.millrace.engine.recovery.UnitScanner;
 import dev.millrace.process.ServerProcess;
@@ -36,7 +36,7 @@ final class DiskStream implements AutoCloseable {
   private final Path directory = ServerProcess.newDirectory("millrace-bench-");
   private final SegmentedLog log;
   private final Backlog backlog;
-  private final StreamRing ring;
+  private final StreamRing<JournalControl> ring;
   private final Journal journal;
 
   DiskStream(long retainBytes) throws IOException {
@@ -51,7 +51,7 @@ final class DiskStream implements AutoCloseable {
     backlog = new Backlog(0, retainBytes, BLOCK_BYTES, LIMIT_BYTES);
     journal = new Journal(log, backlog, offset -> {}, (state, why) -> {}, System::nanoTime);
     ring =
-        new StreamRing(
+        new StreamRing<>(
             Environment.SYSTEM, RING_EVENTS, (thread, event, failure) -> failure.printStackTrace());
 
     ring.addConsumer("journal", journal).timeOutAfter(journal::idleNanos);
@@ -81,7 +81,7 @@ final class DiskStream implements AutoCloseable {
 
   /** Starts a new segment at the current offset. */
   void roll() {
-    control(StreamEvent.Kind.ROLL, new Object());
+    control(JournalControl.ROLL);
   }
 
   /** Waits until everything published has been written to the file. */
@@ -95,13 +95,13 @@ final class DiskStream implements AutoCloseable {
   void awaitDurable() {
     Arrivals arrivals = new Arrivals();
     DurableListener listener = arrivals::set;
-    control(StreamEvent.Kind.SYNC_REQUEST, listener);
+    control(new JournalControl.Fsync(listener));
     arrivals.await(backlog.appendedOffset());
   }
 
-  private void control(StreamEvent.Kind kind, Object payload) {
+  private void control(JournalControl control) {
     backlog.publish();
-    while (!ring.tryPublishControl(kind, backlog.appendedOffset(), 0, payload)) {
+    while (!ring.tryPublishControl(control, backlog.appendedOffset(), 0)) {
       backOff();
     }
   }
@@ -116,7 +116,7 @@ final class DiskStream implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    control(StreamEvent.Kind.STOP, journal);
+    control(new JournalControl.Stop(journal));
     while (journal.state() != JournalState.STOPPED) {
       backOff();
     }

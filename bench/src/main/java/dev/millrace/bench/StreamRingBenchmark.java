@@ -22,13 +22,13 @@ public class StreamRingBenchmark extends Microbenchmark {
   private static final int RECORD_BYTES = 107;
   private static final long IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  private StreamRing ring;
+  private StreamRing<Object> ring;
   private final Arrivals arrivals = new Arrivals();
   private long offset;
 
-  private record Follower(Arrivals arrivals) implements EventHandler<StreamEvent> {
+  private record Follower(Arrivals arrivals) implements EventHandler<StreamEvent<Object>> {
     @Override
-    public void onEvent(StreamEvent event, long sequence, boolean endOfBatch) {
+    public void onEvent(StreamEvent<Object> event, long sequence, boolean endOfBatch) {
       if (endOfBatch) {
         arrivals.set(event.offset());
       }
@@ -40,7 +40,7 @@ public class StreamRingBenchmark extends Microbenchmark {
   public void start() {
 
     ring =
-        new StreamRing(
+        new StreamRing<>(
             Environment.SYSTEM, CAPACITY, (thread, event, failure) -> failure.printStackTrace());
 
     ring.addConsumer("journal", new Follower(arrivals)).timeOutAfter(() -> IDLE_NANOS);

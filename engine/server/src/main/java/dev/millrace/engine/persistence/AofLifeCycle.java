@@ -2,6 +2,7 @@ package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.FsyncPolicy;
 import dev.millrace.aof.Journal;
+import dev.millrace.aof.JournalControl;
 import dev.millrace.aof.JournalState;
 import dev.millrace.aof.LogOptions;
 import dev.millrace.aof.SegmentedLog;
@@ -9,7 +10,6 @@ import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.Check;
 import dev.millrace.backlog.Hold;
 import dev.millrace.backlog.ReplicationHistory;
-import dev.millrace.backlog.StreamEvent;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.ReplyOrder;
@@ -142,13 +142,13 @@ public final class AofLifeCycle implements AofDurability, ReplyOrder.Aof {
   void stopJournal() {
     flushEffects.run();
     stream.publish();
-    stream.control(StreamEvent.Kind.STOP, aof.journal());
+    stream.control(new JournalControl.Stop(aof.journal()));
   }
 
   /** Records new replication IDs at the current offset. */
   public void historyChanged(ReplicationHistory changed) {
     aof.historyOfNextJournal(changed);
-    stream.control(StreamEvent.Kind.REPLICATION_ID, changed);
+    stream.control(new JournalControl.ChangeHistory(changed));
   }
 
   LogState state() {
@@ -488,7 +488,7 @@ public final class AofLifeCycle implements AofDurability, ReplyOrder.Aof {
         switchedAt = Long.MAX_VALUE;
         // Send the options to the new AOF writer. The event also tells the writer the current
         // replication offset.
-        stream.control(StreamEvent.Kind.CONFIGURE, options());
+        stream.control(new JournalControl.Configure(options()));
       }
     }
   }

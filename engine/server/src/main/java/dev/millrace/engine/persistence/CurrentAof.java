@@ -5,6 +5,7 @@ import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.DurableListener;
 import dev.millrace.aof.FailureListener;
 import dev.millrace.aof.Journal;
+import dev.millrace.aof.JournalControl;
 import dev.millrace.aof.JournalState;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.SpareFiles;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the thread that starts the AOF calls {@link #open}. The event handler methods run on
  * the journal thread. Any thread may call the other methods.
  */
-public final class CurrentAof implements EventHandler<StreamEvent>, AutoCloseable {
+public final class CurrentAof implements EventHandler<StreamEvent<JournalControl>>, AutoCloseable {
   /**
    * How long the journal thread sleeps while no AOF is being written. The thread still has to wake
    * up and discard events, so that the ring buffer does not fill up.
@@ -195,7 +196,7 @@ public final class CurrentAof implements EventHandler<StreamEvent>, AutoCloseabl
   }
 
   /**
-   * The most recent AOF writer, or null if there is none. A STOP event carries this object to say
+   * The most recent AOF writer, or null if there is none. A stop event carries this object to say
    * which writer must stop.
    */
   public @Nullable Journal journal() {
@@ -263,11 +264,11 @@ public final class CurrentAof implements EventHandler<StreamEvent>, AutoCloseabl
   }
 
   @Override
-  public void onEvent(StreamEvent event, long sequence, boolean endOfBatch) {
+  public void onEvent(StreamEvent<JournalControl> event, long sequence, boolean endOfBatch) {
     Journal writer = preparedJournal();
     if (writer != null) {
       writer.onEvent(event, sequence, endOfBatch);
-      if (event.kind() == StreamEvent.Kind.STOP) {
+      if (event.control() instanceof JournalControl.Stop) {
         adjustPace();
       }
       if (endOfBatch && writesAwaited) {

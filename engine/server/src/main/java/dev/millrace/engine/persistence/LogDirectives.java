@@ -1,9 +1,9 @@
 package dev.millrace.engine.persistence;
 
+import dev.millrace.aof.JournalControl;
 import dev.millrace.aof.LogOptions;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.files.DirectoryInUseException;
-import dev.millrace.backlog.StreamEvent;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.config.ConfigException;
 import dev.millrace.engine.config.PersistenceSettings;
@@ -84,7 +84,7 @@ final class LogDirectives {
       // writer may be waiting for disk space, and handles no events during that wait.
       open.configure(options);
     }
-    stream.control(StreamEvent.Kind.CONFIGURE, options);
+    stream.control(new JournalControl.Configure(options));
   }
 
   /**

@@ -2,6 +2,7 @@ package dev.millrace.engine.persistence;
 
 import com.lmax.disruptor.EventHandler;
 import dev.millrace.aof.DurableListener;
+import dev.millrace.aof.JournalControl;
 import dev.millrace.aof.JournalState;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.Environment;
@@ -44,7 +45,7 @@ public final class StreamStore {
   private final Environment environment;
   private final Backlog backlog;
   private final CurrentAof log;
-  private final StreamRing ring;
+  private final StreamRing<JournalControl> ring;
   private final Pace journalPace;
   private final ReplicationStream stream;
   private final DatasetPosition position;
@@ -70,7 +71,7 @@ public final class StreamStore {
     log = new CurrentAof(environment, backlog, whenDurable);
     log.spareFiles(new ReplacedFiles(config.persistence::rdbFile));
     ring =
-        new StreamRing(
+        new StreamRing<>(
             environment,
             bounds.ringEvents(),
             (thread, event, failure) ->
@@ -106,7 +107,7 @@ public final class StreamStore {
    * Adds a consumer of the replication stream, which runs on its own thread. Call before {@link
    * #start}.
    */
-  public Pace addConsumer(String threadName, EventHandler<StreamEvent> consumer) {
+  public Pace addConsumer(String threadName, EventHandler<StreamEvent<JournalControl>> consumer) {
     return ring.addConsumer(threadName, consumer);
   }
 

@@ -1,10 +1,10 @@
 package dev.millrace.engine.pipeline;
 
+import dev.millrace.aof.JournalControl;
 import dev.millrace.aof.StockBarrier;
 import dev.millrace.aof.integrity.CommandChecksum;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.Check;
-import dev.millrace.backlog.StreamEvent;
 import dev.millrace.backlog.StreamRing;
 import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.memory.Longs;
@@ -13,7 +13,6 @@ import dev.millrace.engine.memory.Region;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.util.function.LongConsumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The only writer of the replication stream. Inserts SELECT when the database changes, and decides
@@ -37,7 +36,7 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
       "*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n$1\r\n*\r\n".getBytes(StandardCharsets.US_ASCII);
 
   private final Backlog backlog;
-  private final StreamRing ring;
+  private final StreamRing<JournalControl> ring;
   private final Region constants;
   private final int[] selectLength;
   private final CommandChecksumBuilder checksums = new CommandChecksumBuilder();
@@ -65,7 +64,8 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
    *
    * @param segmentBytes the size at which a segment is rolled; 0 for never
    */
-  public ReplicationStream(Backlog backlog, StreamRing ring, int databases, long segmentBytes) {
+  public ReplicationStream(
+      Backlog backlog, StreamRing<JournalControl> ring, int databases, long segmentBytes) {
     this.backlog = backlog;
     this.ring = ring;
     this.segmentBytes = segmentBytes;
@@ -327,7 +327,7 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     if (end != segmentStart) {
       announce(end);
       segmentStart = end;
-      control(StreamEvent.Kind.ROLL, null);
+      control(JournalControl.ROLL);
     }
     return end;
   }
@@ -359,12 +359,12 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
    *
    * @throws AssertionError if the ring has no room for another control event; see {@link #hasRoom}
    */
-  public void control(StreamEvent.Kind kind, @Nullable Object payload) {
+  public void control(JournalControl control) {
     announce(backlog.appendedOffset());
     Check.that(
-        ring.tryPublishControl(kind, backlog.appendedOffset(), selected, payload),
+        ring.tryPublishControl(control, backlog.appendedOffset(), selected),
         "no room for %s at %d",
-        kind,
+        control,
         backlog.appendedOffset());
   }
 

@@ -1,12 +1,12 @@
 package dev.millrace.engine.replication;
 
+import dev.millrace.aof.JournalControl;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.backlog.Cooldown;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.OffsetRange;
 import dev.millrace.backlog.ReplicationHistory;
-import dev.millrace.backlog.StreamEvent;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.net.Connection;
@@ -88,7 +88,8 @@ public final class ReplicaLinks implements Periodic {
             unloadedBases,
             feeds.counters());
     this.waits = new WriteWaits(replicas, durability, clients);
-    this.audit = new ResyncAudit(environment, this::recordInLedger);
+    this.audit =
+        new ResyncAudit(environment, end -> recordInLedger(new JournalControl.ResyncEnded(end)));
     this.rdbChannels =
         new RdbChannels(
             replicas,
@@ -148,7 +149,7 @@ public final class ReplicaLinks implements Periodic {
 
   /** Asks the journal to fsync the stream up to the current offset. */
   public void requestFsync() {
-    stream.control(StreamEvent.Kind.SYNC_REQUEST, null);
+    stream.control(new JournalControl.Fsync(null));
   }
 
   /**
@@ -156,9 +157,9 @@ public final class ReplicaLinks implements Periodic {
    * is full: a retrying replica would otherwise fill the journal's event ring and stall all
    * commands.
    */
-  void recordInLedger(Object entry) {
+  void recordInLedger(JournalControl entry) {
     if (!feeds.log().state().isWaiting() && stream.hasControlRoom()) {
-      stream.control(StreamEvent.Kind.CONTROL, entry);
+      stream.control(entry);
     }
   }
 

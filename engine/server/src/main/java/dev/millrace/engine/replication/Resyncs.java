@@ -1,5 +1,6 @@
 package dev.millrace.engine.replication;
 
+import dev.millrace.aof.JournalControl;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncPolicy;
@@ -425,6 +426,6 @@ final class Resyncs {
     ResyncDecision decision = unnamed.named(replica.name());
     LOG.info("{}", decision.explanation());
     replica.resync(master.audit().decided(decision, stream.offset()));
-    master.recordInLedger(decision);
+    master.recordInLedger(new JournalControl.ResyncDecided(decision));
   }
 }

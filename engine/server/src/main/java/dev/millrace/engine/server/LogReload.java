@@ -1,9 +1,9 @@
 package dev.millrace.engine.server;
 
 import dev.millrace.aof.DurableListener;
+import dev.millrace.aof.JournalControl;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.files.FileErrors;
-import dev.millrace.backlog.StreamEvent;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.Dispatching;
@@ -61,7 +61,7 @@ final class LogReload {
     dispatching.serving().flushEffects();
     DurableListener whenDurable =
         offset -> requests.submit(() -> replay(open, store.position().offset(), ended));
-    store.stream().control(StreamEvent.Kind.SYNC_REQUEST, whenDurable);
+    store.stream().control(new JournalControl.Fsync(whenDurable));
   }
 
   private void loadInactive(Consumer<@Nullable String> ended) {

@@ -1,9 +1,9 @@
 package dev.millrace.engine.server;
 
+import dev.millrace.aof.JournalControl;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
-import dev.millrace.backlog.StreamEvent;
 import dev.millrace.engine.admin.Persistence;
 import dev.millrace.engine.admin.debug.DebugActions;
 import dev.millrace.engine.command.script.ScriptEngine;
@@ -101,7 +101,7 @@ final class ServerDebug implements DebugActions {
     ReplicationHistory fresh =
         ReplicationHistory.startingWith(ReplicationId.random(storage.environment().newRandom()));
     storage.store().position().history(fresh);
-    storage.store().stream().control(StreamEvent.Kind.REPLICATION_ID, fresh);
+    storage.store().stream().control(new JournalControl.ChangeHistory(fresh));
   }
 
   @Override

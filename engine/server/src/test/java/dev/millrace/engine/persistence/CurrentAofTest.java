@@ -2,7 +2,7 @@ package dev.millrace.engine.persistence;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.backlog.StreamEvent;
+import dev.millrace.aof.JournalControl;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -22,7 +22,7 @@ class CurrentAofTest {
       assertThat(parts.pace.napNanos()).isEqualTo(WRITING_POLL_NANOS);
 
       parts.appendEcho("written");
-      parts.stream.control(StreamEvent.Kind.STOP, parts.aof.journal());
+      parts.stream.control(new JournalControl.Stop(parts.aof.journal()));
       parts.awaitDrained();
       assertThat(parts.pace.napNanos()).isGreaterThan(WRITING_POLL_NANOS);
 

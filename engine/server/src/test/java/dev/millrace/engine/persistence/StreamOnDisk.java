@@ -3,6 +3,7 @@ package dev.millrace.engine.persistence;
 import static org.awaitility.Awaitility.await;
 
 import dev.millrace.aof.BaseDraft;
+import dev.millrace.aof.JournalControl;
 import dev.millrace.aof.LogForReplicas;
 import dev.millrace.aof.SegmentReplay;
 import dev.millrace.aof.SegmentedLog;
@@ -49,7 +50,8 @@ public final class StreamOnDisk implements AutoCloseable {
   final ReplicationStream stream;
   final AofLifeCycle lifeCycle;
   final Pace pace;
-  private final StreamRing ring = new StreamRing(Environment.SYSTEM, 64, (t, e, f) -> {});
+  private final StreamRing<JournalControl> ring =
+      new StreamRing<>(Environment.SYSTEM, 64, (t, e, f) -> {});
   private final Region bytes = new Region(BLOCK_BYTES);
 
   StreamOnDisk(Path directory) {

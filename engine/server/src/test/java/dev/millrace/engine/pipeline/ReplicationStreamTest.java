@@ -2,6 +2,7 @@ package dev.millrace.engine.pipeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.aof.JournalControl;
 import dev.millrace.aof.integrity.CommandChecksum;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.BacklogReader;
@@ -35,7 +36,8 @@ class ReplicationStreamTest {
 
   private final Backlog backlog = new Backlog(0, 1 << 20, 4096, 1 << 22);
   private final List<String> events = new ArrayList<>();
-  private final StreamRing ring = new StreamRing(Environment.SYSTEM, 64, (t, e, f) -> {});
+  private final StreamRing<JournalControl> ring =
+      new StreamRing<>(Environment.SYSTEM, 64, (t, e, f) -> {});
   private final Region bytes = new Region(4096);
   private final ReplicationStream stream = new ReplicationStream(backlog, ring, 16, 0);
 
@@ -121,8 +123,8 @@ class ReplicationStreamTest {
     }
   }
 
-  private synchronized void recordRoll(StreamEvent event) {
-    if (event.kind() == StreamEvent.Kind.ROLL) {
+  private synchronized void recordRoll(StreamEvent<JournalControl> event) {
+    if (event.control() instanceof JournalControl.Roll) {
       events.add(Long.toString(event.offset()));
     }
   }

@@ -1,0 +1,30 @@
+package dev.millrace.aof;
+
+import dev.millrace.aof.resync.ResyncDecision;
+import dev.millrace.aof.resync.ResyncEnd;
+import dev.millrace.backlog.ReplicationHistory;
+import org.jspecify.annotations.Nullable;
+
+/** What the {@link Journal} does once it has written the stream up to an event's offset. */
+public sealed interface JournalControl {
+  /** Begins a new segment. */
+  JournalControl ROLL = new Roll();
+
+  record Roll() implements JournalControl {}
+
+  /** Records that the replication ID changes. */
+  record ChangeHistory(ReplicationHistory history) implements JournalControl {}
+
+  /** Fsyncs, and then calls the listener once, if there is one. */
+  record Fsync(@Nullable DurableListener listener) implements JournalControl {}
+
+  record Configure(LogOptions options) implements JournalControl {}
+
+  /** Records the beginning of a resync in the ledger. */
+  record ResyncDecided(ResyncDecision decision) implements JournalControl {}
+
+  record ResyncEnded(ResyncEnd end) implements JournalControl {}
+
+  /** Stops this journal only. A replacement may receive what was meant for one that has failed. */
+  record Stop(@Nullable Journal journal) implements JournalControl {}
+}
