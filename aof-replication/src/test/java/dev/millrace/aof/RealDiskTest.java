@@ -190,7 +190,7 @@ class RealDiskTest {
     byte[] bytes = Files.readAllBytes(file);
     bytes[bytes.length / 2] ^= 1;
     Files.write(file, bytes);
-    assertThat(inspector.firstDamage().orElseThrow())
+    assertThat(inspector.verify().getFirst().offset())
         .isBetween(second.range().start(), second.range().end());
     assertThatThrownBy(this::open).isInstanceOf(LogDamagedException.class);
   }

@@ -190,11 +190,6 @@ public final class StreamRing<C> implements AutoCloseable {
         && ring.getMinimumGatingSequence() >= ring.getCursor();
   }
 
-  /** Returns the number of control events that are queued because the ring is full. */
-  public int waitingControls() {
-    return waitingControls.size();
-  }
-
   /**
    * Halts the consumers after their current event and joins their threads. For a graceful stop,
    * first publish {@link StreamEvent.Kind#STOP} and wait until {@link #isDrained}.

@@ -125,7 +125,6 @@ class StreamRingTest {
       assertThat(ring.tryPublishControl("SYNC_REQUEST", 5, 1)).isTrue();
       assertThat(ring.tryPublishAppended(6, 1)).isFalse();
       assertThat(ring.tryPublishAppended(7, 3)).isFalse();
-      assertThat(ring.waitingControls()).isEqualTo(2);
       assertThat(ring.flush()).isFalse();
       assertThat(ring.isDrained()).isFalse();
 

@@ -9,9 +9,8 @@ import java.lang.foreign.ValueLayout;
 
 /**
  * Sends a file to a socket without copying, using Linux's sendfile(2). No other class makes that
- * system call. It never waits for a full socket; {@link SocketPoll} does. It also wraps dup(2) and
- * close(2) for the socket's descriptor. On file systems without sendfile support, such as some
- * user-space ones, it copies the bytes instead.
+ * system call. It never waits for a full socket; {@link SocketPoll} does. On file systems without
+ * sendfile support, such as some user-space ones, it copies the bytes instead.
  *
  * <p>{@code FileChannel.transferTo} is unsuitable, because it returns 0 for both a full socket and
  * a truncated file. A caller would retry forever on a truncated file.
@@ -78,15 +77,5 @@ public final class Sendfile {
       }
       return sent;
     }
-  }
-
-  /** Duplicates a socket's descriptor, so that a transfer can outlive the original descriptor. */
-  public static int duplicate(int descriptor) throws IOException {
-    return Descriptors.duplicate(descriptor);
-  }
-
-  /** Closes a descriptor returned by {@link #duplicate}. */
-  public static void close(int descriptor) throws IOException {
-    Descriptors.close(descriptor);
   }
 }

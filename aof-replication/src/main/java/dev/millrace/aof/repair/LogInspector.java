@@ -33,7 +33,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -300,17 +299,6 @@ public final class LogInspector {
     } catch (CorruptFrameException e) {
       findings.add(new Finding(extent.fileName(), name.startOffset(), e.problem(), false));
     }
-  }
-
-  /**
-   * Returns the first offset that may be corrupt, such as the start of a range that fails its
-   * checksum. A torn tail does not count as corruption.
-   */
-  public OptionalLong firstDamage() throws IOException {
-    return verify().stream()
-        .filter(f -> !f.torn() && f.offset() >= 0)
-        .mapToLong(Finding::offset)
-        .min();
   }
 
   /** Returns the checksums recorded in the ledger, keyed by each segment's start offset. */

@@ -19,9 +19,6 @@ public final class ResyncPolicy {
   /** The setting that sizes the backlog in memory. */
   public static final String BACKLOG_SETTING = RetentionLimit.MEMORY.setting();
 
-  /** The setting that keeps older segments on disk. */
-  public static final String RETENTION_SETTING = RetentionLimit.SIZE.setting();
-
   /** The setting that deletes older segments by their age. */
   public static final String RETENTION_TIME_SETTING = RetentionLimit.TIME.setting();
 

@@ -60,10 +60,6 @@ public final class PinSet {
     }
   }
 
-  int size() {
-    return all().length;
-  }
-
   private Pin[] all() {
     return Check.present(pins.get(), "the set is never null");
   }

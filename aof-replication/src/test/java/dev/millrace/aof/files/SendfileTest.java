@@ -97,12 +97,11 @@ class SendfileTest {
 
   @Test
   void shouldSendEveryByteThroughAFullSocket() throws IOException {
-    int socket = Sendfile.duplicate(descriptorOf(sender));
+    int socket = descriptorOf(sender);
     CompletableFuture<byte[]> received = receive(BYTES - 100);
     long sent = sendAll(socket, file.descriptor(), 100, BYTES - 100);
     assertThat(sent).isEqualTo(BYTES - 100);
     assertThat(received.join()).isEqualTo(Arrays.copyOfRange(content, 100, BYTES));
-    Sendfile.close(socket);
   }
 
   @Test
@@ -183,8 +182,6 @@ class SendfileTest {
     assertThatThrownBy(() -> Sendfile.transfer(-1, -1, 0, 10))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("errno 9");
-    assertThatThrownBy(() -> Sendfile.duplicate(-1)).isInstanceOf(IOException.class);
-    assertThatThrownBy(() -> Sendfile.close(-1)).isInstanceOf(IOException.class);
   }
 
   @Test

@@ -69,7 +69,7 @@ class ResyncPolicyTest {
 
   @Test
   void shouldChooseAFullSyncIfTheRequestedOffsetIsNoLongerRetained() {
-    expect(decide(OURS, 99), Outcome.FULL, Rule.BEFORE_LOG, ResyncPolicy.RETENTION_SETTING);
+    expect(decide(OURS, 99), Outcome.FULL, Rule.BEFORE_LOG, "aof-retention-size");
     expect(
         decide(OURS, 799, null, 0, 0), Outcome.FULL, Rule.BEFORE_BACKLOG, ResyncPolicy.LOG_SETTING);
   }

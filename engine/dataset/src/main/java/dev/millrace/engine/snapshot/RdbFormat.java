@@ -104,7 +104,6 @@ public final class RdbFormat {
   static final int LENGTH_14_BITS = 0x40;
   static final int LENGTH_32_BITS = 0x80;
   static final int LENGTH_64_BITS = 0x81;
-  static final int ENCODED = 0xc0;
   static final int ENCODED_INT8 = 0xc0;
   static final int ENCODED_INT16 = 0xc1;
   static final int ENCODED_INT32 = 0xc2;

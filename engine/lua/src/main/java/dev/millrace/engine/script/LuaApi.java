@@ -122,8 +122,6 @@ public final class LuaApi {
       LuaLibrary.handle(
           "luaL_loadbuffer",
           FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG));
-  private static final MethodHandle WHERE =
-      LuaLibrary.handle("luaL_where", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT));
 
   private static final MethodHandle OPEN_LIBRARIES =
       LuaLibrary.handle("luaL_openlibs", FunctionDescriptor.ofVoid(JAVA_LONG));
@@ -425,14 +423,6 @@ public final class LuaApi {
   public static int loadBuffer(long state, long address, long bytes, long name) {
     try {
       return (int) LOAD_BUFFER.invokeExact(state, address, bytes, name);
-    } catch (Throwable impossible) {
-      throw failed(impossible);
-    }
-  }
-
-  public static void where(long state, int level) {
-    try {
-      WHERE.invokeExact(state, level);
     } catch (Throwable impossible) {
       throw failed(impossible);
     }

@@ -67,11 +67,6 @@ public final class Monitors implements CallObserver, CommandGroup, AutoCloseable
     }
   }
 
-  /** The number of MONITOR clients. */
-  public int count() {
-    return watching.size();
-  }
-
   @Override
   public void ran(Client client, Request request, Command command, long nanos) {
     // A blocked command, such as BLPOP, was shown to the monitors when it began to wait. Do not

@@ -249,10 +249,6 @@ public final class Node {
     return pingSentMillis;
   }
 
-  public long pongReceivedMillis() {
-    return pongReceivedMillis;
-  }
-
   /** The outbound link, which may still be connecting, or null. */
   public @Nullable Link outbound() {
     return outbound;

@@ -3,7 +3,6 @@ package dev.millrace.engine.value.stream;
 import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
-import dev.millrace.engine.struct.EntryVisitor;
 import dev.millrace.engine.struct.Relocation;
 import dev.millrace.engine.struct.Tree;
 import dev.millrace.engine.struct.TreeCursor;
@@ -133,16 +132,6 @@ final class NameTree {
     boolean removed = tree.remove(prefix(nameOf(block), lengthOf(block)), block);
     assert removed : "a block that is not in its tree";
     writeBack(before);
-  }
-
-  /** Frees part of the tree and its blocks; returns whether more remains. */
-  boolean freeSome(long effort, EntryVisitor free) {
-    boolean more = tree.freeSome(effort, free);
-    if (!more) {
-      tree.create();
-    }
-    tree.store(state);
-    return more;
   }
 
   /** Runs one defragmentation step; see {@link Tree#compact}. */

@@ -353,11 +353,6 @@ final class ScriptCalls implements AutoCloseable {
     return 1;
   }
 
-  /** Memory held by the argument buffer. */
-  long memoryBytes() {
-    return arguments.memoryBytes();
-  }
-
   @Override
   public void close() {
     client.transaction().close();
