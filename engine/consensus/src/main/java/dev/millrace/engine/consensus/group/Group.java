@@ -165,6 +165,22 @@ public record Group(
         roster);
   }
 
+  /**
+   * Names the invariant that a change to the given state would break, or returns null. Only the
+   * change is judged, so a state from a restored disk is never refused.
+   */
+  @Nullable String brokenBy(Group next) {
+    boolean isNewEpoch = next.epoch != epoch;
+    boolean isForced = isNewEpoch && next.forcedEpoch == next.epoch;
+    if (isNewEpoch ? next.epoch != epoch + 1 : !next.leader.equals(leader)) {
+      return "each epoch has one leader, and follows the last";
+    }
+    if (isNewEpoch && !isForced && !has(next.leader.node())) {
+      return "only an in-sync member is elected";
+    }
+    return !isForced && next.committed < committed ? "the commit offset never falls" : null;
+  }
+
   /** The offset that a member has reported in this epoch, or {@link #UNREPORTED}. */
   public long reported(String node) {
     return candidates.getOrDefault(node, UNREPORTED);

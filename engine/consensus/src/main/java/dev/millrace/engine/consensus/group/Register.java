@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The voters' replicated state machine, which holds all groups. Each voter applies the same
@@ -14,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Changed by one thread; any thread may call {@link #find} and {@link #all}.
  */
 public final class Register {
+  private static final Logger LOG = LoggerFactory.getLogger(Register.class);
   private static final int GROUPS_MAX = 10_000;
 
   private volatile Map<String, Group> groups = Map.of();
@@ -34,6 +37,11 @@ public final class Register {
     Group current = groups.get(name);
     Group next = current == null ? created(proposal) : changed(current, proposal);
     if (next == null) {
+      return new Answer(false, current);
+    }
+    String broken = current == null ? null : current.brokenBy(next);
+    if (broken != null) {
+      LOG.error("Refusing {}, because {}; please report it", proposal, broken);
       return new Answer(false, current);
     }
     if (!next.equals(current)) {

@@ -41,6 +41,18 @@ class RegisterTest {
   }
 
   @Test
+  void aChangeThatBreaksAnInvariantShouldBeNamedAndAForcedTakeoverShouldNot() {
+    Group before = Group.createdBy(A, "id", 1).with("b", B.address()).committedUpTo(100);
+
+    assertThat(before.brokenBy(before.ledBy(B))).isNull();
+    assertThat(before.brokenBy(before.ledAloneBy(C))).isNull();
+    assertThat(before.brokenBy(before.ledBy(C))).contains("in-sync");
+    assertThat(before.brokenBy(before.ledBy(B).ledBy(B))).contains("follows the last");
+    assertThat(before.brokenBy(Group.createdBy(B, "id", 1))).contains("one leader");
+    assertThat(before.brokenBy(Group.createdBy(A, "id", 1))).contains("commit offset");
+  }
+
+  @Test
   void shouldElectOneInSyncReplicaPerEpoch() {
     assertThat(lead(1, A)).isTrue();
     assertThat(lead(2, B)).isFalse();

@@ -3,9 +3,13 @@ package dev.millrace.engine.sentinel.watch;
 import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** One attempt to replace a master. */
 final class Failover {
+  private static final Logger LOG = LoggerFactory.getLogger(Failover.class);
+
   /** The failover states, named as in SENTINEL MASTER. */
   enum State {
     WAIT_START,
@@ -17,6 +21,11 @@ final class Failover {
 
     String label() {
       return name().toLowerCase(Locale.ROOT);
+    }
+
+    /** No replica is chosen before the election, and a promotion is never taken back. */
+    boolean mayPrecede(State next) {
+      return this == WAIT_START ? next == SELECT_SLAVE : next.hasNewMaster() || !hasNewMaster();
     }
 
     /** True once the replica has become a master. */
@@ -80,7 +89,12 @@ final class Failover {
     return Objects.requireNonNull(promoted);
   }
 
+  /** Goes on to the next state, unless that would break an invariant. */
   void enter(State next, long now) {
+    if (!state.mayPrecede(next)) {
+      LOG.error("Refusing the failover step from {} to {}; please report it", state, next);
+      return;
+    }
     state = next;
     stateSince = now;
   }

@@ -5,9 +5,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A monitored master, with its replicas and the other Sentinels that monitor it. */
 final class Master extends Server {
+  private static final Logger LOG = LoggerFactory.getLogger(Master.class);
+
   final Settings settings;
 
   /** The master's replicas. The list is copy-on-write, so it may be modified during iteration. */
@@ -82,6 +86,16 @@ final class Master extends Server {
 
   String name() {
     return name;
+  }
+
+  /** Records this Sentinel's vote. Refuses a second one in an epoch, which could elect two. */
+  boolean voteFor(Vote next) {
+    if (next.epoch() <= vote.epoch()) {
+      LOG.error("Refusing {} for {} after {}; please report it", next, name, vote);
+      return false;
+    }
+    vote = next;
+    return true;
   }
 
   /** The address given to clients. It switches as soon as a replica has been promoted. */

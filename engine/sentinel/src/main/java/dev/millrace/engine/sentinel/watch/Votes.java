@@ -44,10 +44,11 @@ final class Votes {
   /** Votes, unless the epoch is stale or this Sentinel has already voted in it. */
   void cast(Master master, long epoch, String leader) {
     advanceEpoch(epoch, master);
-    if (epoch < self.epoch || epoch <= master.vote.epoch()) {
+    if (epoch < self.epoch
+        || epoch <= master.vote.epoch()
+        || !master.voteFor(new Vote(leader, epoch))) {
       return;
     }
-    master.vote = new Vote(leader, epoch);
     master.voteChange = stateFile.changed();
     if (!leader.equalsIgnoreCase(self.id)) {
       delay(master);

@@ -44,6 +44,30 @@ class VotesTest {
   }
 
   @Test
+  void aSecondVoteInAnEpochShouldBeRefusedWhoeverAsksForIt() {
+    Link link = new Link(world, new Clock(world), true);
+    Master master =
+        new Master("m", new Address("10.0.0.1", "10.0.0.1", 6379), link, new Settings(2, 1, 1), 0);
+
+    assertThat(master.voteFor(new Vote(ONE, 3))).isTrue();
+    assertThat(master.voteFor(new Vote(OTHER, 3))).isFalse();
+
+    assertThat(master.vote).isEqualTo(new Vote(ONE, 3));
+  }
+
+  @Test
+  void aFailoverShouldNeitherSkipItsElectionNorTakeAPromotionBack() {
+    Failover failover = new Failover(1, Failover.Cause.MASTER_DOWN, 0);
+    failover.enter(Failover.State.SEND_SLAVEOF_NOONE, 1);
+    assertThat(failover.state).isEqualTo(Failover.State.WAIT_START);
+
+    failover.enter(Failover.State.SELECT_SLAVE, 2);
+    failover.enter(Failover.State.RECONF_SLAVES, 3);
+    failover.enter(Failover.State.SELECT_SLAVE, 4);
+    assertThat(failover.state).isEqualTo(Failover.State.RECONF_SLAVES);
+  }
+
+  @Test
   void shouldIgnoreOutOfRangeEpochs() {
     assertThat(requestVote(world, Long.MAX_VALUE, ONE)).isEqualTo(vote(0, "*", 0));
     assertThat(requestVote(world, -5, ONE)).isEqualTo(vote(0, "*", 0));
