@@ -1,6 +1,16 @@
 /**
- * The replication stream on disk: segments, ledger, journal, recovery, retention, transfer and the
- * resync decision. Handles only bytes and offsets, not Redis commands.
+ * The replication stream on disk, and <b>PSYNC-AOF</b>, which serves a replica from it. This module
+ * handles only bytes and offsets, not Redis commands.
+ *
+ * <ol>
+ *   <li>The {@code Journal} writes the stream into segments, each named by its first offset.
+ *   <li>A replica asks for an offset by {@code PSYNC}, and {@code resync/ResyncPolicy} decides
+ *       between the backlog, the AOF and a full sync.
+ *   <li>A {@code retention/Pin} keeps the segments from that offset on.
+ *   <li>A {@code transfer/Transfer} reads them from a {@code SegmentSource}, which verifies each
+ *       first, and sends them by {@code files/Sendfile}.
+ *   <li>Once the backlog holds the next byte, the transfer hands the replica over to it.
+ * </ol>
  *
  * <p>{@code Retention} and {@code FileChecks} are here, not in the subpackages, because they use
  * the package-private state of segments.

@@ -3,9 +3,8 @@
  * fly.
  *
  * <p>A {@code Transfer} is a state machine that does one bounded step per turn, and then says what
- * it must {@code Wait} for. {@code TransferScheduler} gives the turns, {@code TurnQueue} orders
- * them, and {@code TransferRate} applies the rate limit. Replicas that are in sync go first in
- * both.
+ * it must {@code Wait} for. {@code TransferScheduler} gives the turns, and {@code TransferRate}
+ * applies the rate limit. Replicas that are current have priority in both.
  */
 @NullMarked
 package dev.millrace.aof.transfer;
