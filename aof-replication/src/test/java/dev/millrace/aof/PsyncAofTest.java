@@ -110,7 +110,7 @@ class PsyncAofTest {
       }
     }
     writer.finish(0);
-    writer.abandon();
+    log.writerClosed();
   }
 
   /** A socket without TLS, which a transfer needs only for its descriptor. */

@@ -192,7 +192,7 @@ class StreamRingTest {
       assertThat(recorder.seen.getLast()).isEqualTo("APPENDED at " + offset + " db 0");
       long last = 0;
       for (String event : recorder.seen) {
-        long at = Long.parseLong(event.replaceAll("^[A-Z]+ at (\\d+) .*", "$1"));
+        long at = Long.parseLong(event.replaceAll("^.+ at (\\d+) .*", "$1"));
         assertThat(at).as("seed %d", seed).isGreaterThanOrEqualTo(last);
         last = at;
       }
