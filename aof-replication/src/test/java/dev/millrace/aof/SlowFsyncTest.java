@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Simulates very slow fsyncs: the journal's sync thread runs only when the test allows it. */
@@ -211,6 +212,7 @@ class SlowFsyncTest {
   }
 
   @Test
+  @Tag("slow")
   void l7_aLargeSegmentShouldLetTheJournalGoOnWhileItIsWrittenBack() throws Exception {
     append(stream.add(TestStream.command("SET", "k", "v".repeat(4 << 20))));
     int before = store.syncs;

@@ -104,9 +104,9 @@ public final class FileSegmentFile implements SegmentFile {
     FileChannel used = channel;
     try {
       // fdatasync(2): flushes the data and file length, but not timestamps.
-      used.force(false);
       String error = writeBackError;
       writeBackError = null;
+      used.force(false);
       if (error != null) {
         throw new IOException(error);
       }

@@ -34,16 +34,18 @@ final class TransferScheduler implements AutoCloseable {
 
   /** Threads start on demand. */
   TransferScheduler(Environment environment) {
-    current = newQueue(environment, work -> environment.newThread(nextName(), work));
+    int threads = Math.clamp(environment.cores(), THREADS_MIN, THREADS_MAX);
+    current = newQueue(environment, threads, work -> environment.newThread(nextName(), work));
+    // Fewer, because a slow disk serves the threads alike, whatever their priority.
     catchingUp =
         newQueue(
             environment,
+            threads - 1,
             work -> ThreadPriority.newLowPriorityThread(environment, nextName(), NICE, work));
     waiting = new WaitingTransfers(environment, this);
   }
 
-  private TurnQueue newQueue(Environment environment, ThreadFactory factory) {
-    int threads = Math.clamp(environment.cores(), THREADS_MIN, THREADS_MAX);
+  private TurnQueue newQueue(Environment environment, int threads, ThreadFactory factory) {
     return new TurnQueue(
         environment.newPool(threads, new LinkedBlockingQueue<>(), factory),
         threads,

@@ -75,7 +75,7 @@ final class StringChange {
   }
 
   /**
-   * Gives the entry its own copy of the string if the original is still being sent to a client
+   * Gives the entry its own copy of the string if the original is lent to a reply or a snapshot
    * (copy-on-write).
    */
   private void copyIfLent(long entry, long length) {

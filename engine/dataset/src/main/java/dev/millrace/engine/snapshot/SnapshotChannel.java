@@ -5,6 +5,7 @@ import dev.millrace.engine.memory.Loan;
 import java.io.IOException;
 import java.lang.invoke.VarHandle;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntConsumer;
 import org.jctools.queues.varhandle.SpscUnboundedVarHandleArrayQueue;
 import org.jctools.queues.varhandle.SpscVarHandleArrayQueue;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +55,7 @@ public final class SnapshotChannel {
   private final Environment environment;
   private final long softBytes;
   private final long congestedBytes;
-  private final Runnable whenConsumed;
+  private final IntConsumer whenConsumed;
   private final SpscUnboundedVarHandleArrayQueue<SnapshotChunk> full;
   private final SpscVarHandleArrayQueue<SnapshotChunk> empty;
 
@@ -78,7 +79,7 @@ public final class SnapshotChannel {
   private volatile @Nullable Thread sleeper;
 
   SnapshotChannel(
-      Environment environment, long softBytes, long congestedBytes, Runnable whenConsumed) {
+      Environment environment, long softBytes, long congestedBytes, IntConsumer whenConsumed) {
     this.environment = environment;
     if (softBytes < CHUNK_BYTES || congestedBytes < softBytes) {
       throw new IllegalArgumentException(
@@ -448,17 +449,15 @@ public final class SnapshotChannel {
 
   /** Recycles a chunk returned by {@link #take}. */
   void recycle(SnapshotChunk chunk) {
-    int weight = chunk.weight();
-    consumed += (long) weight * CHUNK_BYTES;
+    int bytes = chunk.fill() + chunk.lentBytes();
+    consumed += (long) chunk.weight() * CHUNK_BYTES;
     chunk.returnLoan();
     boolean pooled = empty.size() < softBytes / CHUNK_BYTES;
     if (!pooled || !empty.offer(chunk)) {
       chunk.close();
     }
     consumedBytes = consumed;
-    for (int i = 0; i < weight; i++) {
-      whenConsumed.run();
-    }
+    whenConsumed.accept(bytes);
   }
 
   /** Signals to the executor that the snapshot has failed. */

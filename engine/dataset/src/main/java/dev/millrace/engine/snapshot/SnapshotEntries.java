@@ -24,14 +24,8 @@ public final class SnapshotEntries implements EntryWriter {
   /** Values larger than this are saved incrementally. */
   private static final long COPIED_BYTES_MAX = 1 << 20;
 
-  /** From this length on, a string is not copied, but lent to the snapshot thread. */
+  /** From this length on, a string that is saved at once is lent instead of copied. */
   private static final long LENT_BYTES_MIN = 128 << 10;
-
-  /**
-   * A string that is more than so many times too long to be copied is saved incrementally, because
-   * a command that changes a lent string first copies all of it.
-   */
-  private static final int LENT_FACTOR_MAX = 4;
 
   /** A large value that is being written. */
   private record Sliced(FragmentSink sink, Walk walk) {}
@@ -109,8 +103,7 @@ public final class SnapshotEntries implements EntryWriter {
     return Entry.isExternal(entry)
         && Entry.type(entry) == Entry.STRING
         && Entry.valueLength(entry) >= LENT_BYTES_MIN
-        && Entry.valueLength(entry) / LENT_FACTOR_MAX <= copiedBytesMax
-        && !channel.isCongested();
+        && Entry.valueLength(entry) <= copiedBytesMax;
   }
 
   private boolean isSavedInSlices(long entry) {

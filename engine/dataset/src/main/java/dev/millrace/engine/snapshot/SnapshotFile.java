@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -103,7 +104,7 @@ public final class SnapshotFile {
   private final Consumer<SnapshotOutcome> whenEnded;
   private final SnapshotChannel channel;
   private List<byte[]> libraries = List.of();
-  private Runnable whenConsumed = () -> {};
+  private IntConsumer whenConsumed = _ -> {};
 
   /**
    * A lock that tells other servers that the temporary file is in use. It is held from the file's
@@ -135,7 +136,10 @@ public final class SnapshotFile {
     this.whenEnded = whenEnded;
     this.channel =
         new SnapshotChannel(
-            environment, options.softBytes(), options.congestedBytes(), () -> whenConsumed.run());
+            environment,
+            options.softBytes(),
+            options.congestedBytes(),
+            bytes -> whenConsumed.accept(bytes));
   }
 
   /** Sets the function library sources to save, as of the snapshot point. */
@@ -144,8 +148,8 @@ public final class SnapshotFile {
     return this;
   }
 
-  /** Sets a callback that the snapshot thread runs after consuming each chunk. */
-  public SnapshotFile whenConsumed(Runnable listener) {
+  /** Sets a callback that the snapshot thread runs with the size of each consumed chunk. */
+  public SnapshotFile whenConsumed(IntConsumer listener) {
     whenConsumed = listener;
     return this;
   }

@@ -60,6 +60,8 @@ final class LargeBlocks {
   }
 
   long allocate(long bytes, BlockUse use) {
+    // No figure counts a returned block, so it must be gone before memory grows.
+    loans.freeReturned();
     long pageBytes = pageBytesFor(bytes);
     boolean ownMapping =
         use == BlockUse.TABLE

@@ -58,6 +58,7 @@ final class Loans {
    * too many blocks are lent already.
    */
   @Nullable Loan lend(long block) {
+    freeReturned();
     Loan loan = loanOf(block);
     if (loan == null) {
       loan = unused();

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Blocks up to 32 KiB come from slabs. Lengths up to 256 bytes are rounded up to a multiple of
  * 8, and larger ones by at most 1/8. Empty slabs return to the OS. Blocks above 32 KiB use whole
- * pages, which return to the OS when freed. Only blocks above 8 MiB get their own mapping.
+ * pages, of which all but 8 MiB return to the OS when freed. Only blocks above 8 MiB get their own
+ * mapping.
  *
  * <p>The checked mode detects memory errors. It records each block's exact length, where it was
  * allocated and whether it was freed. It also puts guard bytes after each block, fills freed blocks

@@ -16,12 +16,19 @@ final class Inserts implements AutoCloseable {
   private static final int BYTES = 3;
   private static final int WORDS = 4;
 
+  /** An insert, and the encoded bytes before and after it. */
+  private static final int PIECE_WORDS_MAX = 6;
+
   private final Longs words = new Longs();
   private final Longs pieces = new Longs();
   private long next;
 
   /** Notes that a range of memory belongs at a position of an encoded command. */
   void add(long command, long position, long address, long bytes) {
+    // Reserve the room for its pieces now, because a flush must not fail halfway.
+    for (int i = 0; i < PIECE_WORDS_MAX; i++) {
+      pieces.add(0);
+    }
     // Only the first can fail for lack of memory, because the capacity is a multiple of WORDS.
     words.add(command);
     words.add(position);
@@ -43,7 +50,7 @@ final class Inserts implements AutoCloseable {
 
   /** Returns the whole command as pairs of an address and a length, valid until the next call. */
   Longs takePieces(long command, long encoded, long encodedBytes) {
-    pieces.clear();
+    pieces.truncate(0);
     long done = 0;
     for (; isNextIn(command); next += WORDS) {
       long position = words.get(next + POSITION);
@@ -64,6 +71,7 @@ final class Inserts implements AutoCloseable {
 
   void clear() {
     words.clear();
+    pieces.clear();
     next = 0;
   }
 

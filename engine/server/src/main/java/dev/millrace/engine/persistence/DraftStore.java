@@ -26,6 +26,12 @@ public final class DraftStore implements SnapshotStore {
     void adopt(BaseDraft draft) throws IOException;
   }
 
+  /**
+   * A draft keeps to the pace of the disk by itself, so this matters only on file systems that
+   * ignore {@code sync_file_range}.
+   */
+  private static final long UNSYNCED_BYTES_MAX = 256L << 20;
+
   private final Opener opener;
   private @Nullable BaseDraft draft;
 
@@ -51,8 +57,7 @@ public final class DraftStore implements SnapshotStore {
 
       @Override
       public long unsyncedBytesMax() {
-        // A draft keeps to the pace of the disk by itself.
-        return Long.MAX_VALUE;
+        return UNSYNCED_BYTES_MAX;
       }
 
       @Override

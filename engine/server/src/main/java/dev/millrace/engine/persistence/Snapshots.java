@@ -50,8 +50,8 @@ public final class Snapshots implements Slice {
   private boolean running;
   private long emittedByWalk; // set when the keyspace scan has finished
   private long startCount;
-  private final AtomicLong chunksWritten = new AtomicLong();
-  private long chunksAtStart;
+  private final AtomicLong consumedBytes = new AtomicLong();
+  private long bytesAtStart;
   private long lastStartPauseNanos;
   private Supplier<List<byte[]>> libraries = List::of;
 
@@ -140,7 +140,7 @@ public final class Snapshots implements Slice {
       sizes.add(new SnapshotFile.DatabaseSize(database.size(), database.expiring()));
     }
     running = true;
-    chunksAtStart = chunksWritten.get();
+    bytesAtStart = consumedBytes.get();
     SnapshotFile file =
         new SnapshotFile(
             store,
@@ -168,19 +168,19 @@ public final class Snapshots implements Slice {
     }
   }
 
-  private void consumed() {
-    chunksWritten.incrementAndGet();
+  private void consumed(int bytes) {
+    consumedBytes.addAndGet(bytes);
     ring.wake();
   }
 
   /** A counter that increases while a snapshot is making progress. Any thread. */
   public long progress() {
-    return chunksWritten.get();
+    return consumedBytes.get();
   }
 
-  /** The running snapshot's output before compression, rounded up to a chunk. */
+  /** The running snapshot's output before compression, with the chunk that is being written. */
   long savedBytes() {
-    return (chunksWritten.get() - chunksAtStart + 1) * SnapshotChannel.CHUNK_BYTES;
+    return consumedBytes.get() - bytesAtStart + SnapshotChannel.CHUNK_BYTES;
   }
 
   /** The number of snapshots begun since startup or the last {@link #resetStatistics}. */

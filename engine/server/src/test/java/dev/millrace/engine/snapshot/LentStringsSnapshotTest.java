@@ -6,6 +6,7 @@ import dev.millrace.engine.command.CommandRunner;
 import dev.millrace.engine.snapshot.SnapshotFile.Options;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -66,6 +67,23 @@ class LentStringsSnapshotTest {
             live.keyspace().lazyFreeSlice(Long.MAX_VALUE);
             return live.memory().reservedBytes() < usedBytes / 10;
           });
+    }
+  }
+
+  @Test
+  void l7_replacedStringsShouldBeFreedOnceSavedEvenWhileLazyFreeingPauses() throws Exception {
+    try (CommandRunner live = filled()) {
+      SteppedSnapshot snapshot = start(live, 64);
+      for (int i = 0; i < KEYS; i++) {
+        live.wire("SET", "k" + i, new byte[CHUNK]);
+        Awaitility.await()
+            .pollInSameThread()
+            .pollInterval(Duration.ofMillis(1))
+            .until(() -> snapshot.channel.inFlightBytes() == 0);
+        assertThat(live.memory().reservedBytes() - live.memory().usedBytes())
+            .isLessThan(8L * CHUNK);
+      }
+      snapshot.cancel();
     }
   }
 

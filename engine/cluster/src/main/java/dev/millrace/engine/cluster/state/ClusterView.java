@@ -143,7 +143,7 @@ final class ClusterView {
     slots.freeAllOf(gone);
     ownPromotion.forget(gone);
     nodes.remove(gone);
-    slots.replacePeer(gone, stored.isKept() ? adoptPeer(peer) : null);
+    slots.replacePeer(gone, () -> stored.isKept() ? adoptPeer(peer) : null);
   }
 
   /** Bumps this node's config epoch without consensus. */

@@ -5,6 +5,7 @@ import dev.millrace.engine.memory.SlotHashing;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.function.IntConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -160,13 +161,13 @@ public final class SlotTable {
   }
 
   /** Points the migrations to and from a removed node at another one. Null clears them. */
-  void replacePeer(Node gone, @Nullable Node next) {
+  void replacePeer(Node gone, Supplier<@Nullable Node> next) {
     for (int slot : open()) {
       if (importingFrom[slot] == gone) {
-        setImporting(slot, next);
+        setImporting(slot, next.get());
       }
       if (migratingTo[slot] == gone) {
-        setMigrating(slot, next);
+        setMigrating(slot, next.get());
       }
     }
   }

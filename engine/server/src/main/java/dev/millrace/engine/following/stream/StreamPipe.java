@@ -39,6 +39,9 @@ public final class StreamPipe implements MasterLink.StreamSink {
    */
   private static final int REUSED_COMMANDS_MAX = 8192;
 
+  /** A batch this short is the PING of an idle master, so the spare regions are given back. */
+  private static final int IDLE_BYTES_MAX = 48;
+
   /** An open transaction moves to its {@link TransactionHead} in pieces of about this size. */
   private static final int PIECE_BYTES = 1 << 20;
 
@@ -111,6 +114,9 @@ public final class StreamPipe implements MasterLink.StreamSink {
         }
         return;
       }
+      if (batch.filled() <= IDLE_BYTES_MAX) {
+        spares.close();
+      }
       StreamBatch next = continuationOf(batch, whole);
       current = next;
       passedBytes = receivedBytes - next.filled();
@@ -180,7 +186,7 @@ public final class StreamPipe implements MasterLink.StreamSink {
   }
 
   private static int weightOf(StreamBatch batch) {
-    return Math.clamp(batch.bytes() / WEIGHT_BYTES, 1, BATCHES_MAX);
+    return Math.clamp(Math.ceilDiv(batch.bytes(), WEIGHT_BYTES), 1, BATCHES_MAX);
   }
 
   private synchronized @Nullable StreamBatch pollFree() {
