@@ -19,6 +19,10 @@
     <module>dataset</module>
     <module>lua</module>
     <module>process</module>
+    <module>network</module>
+    <module>commands</module>
+    <module>executor</module>
+    <module>replication</module>
     <module>server</module>
     <module>bloom</module>
     <module>json</module>

@@ -306,6 +306,9 @@ class EngineArchitectureTest {
           .dependOnClassesThat()
           .haveNameMatching(E + "(following\\.(?!link\\.)|keyspace\\.).*");
 
+  private static final String IN_THE_SERVER =
+      ".*/(network|commands|executor|replication|server)/target/.*";
+
   /**
    * Classes that simulations do not run: TLS, process control, kernel probes and external links.
    */
@@ -332,7 +335,7 @@ class EngineArchitectureTest {
     Stream<String> uses =
         classes.stream()
             .filter(each ->
-                each.getSource().orElseThrow().getUri().toString().contains("/server/target/"))
+                each.getSource().orElseThrow().getUri().toString().matches(IN_THE_SERVER))
             .filter(each -> !each.getName().matches(OUTSIDE_THE_SIMULATION))
             .flatMap(each -> each.getCodeUnitAccessesFromSelf().stream())
             .filter(access -> access.getTarget().getFullName().matches(DIRECT_USES))
