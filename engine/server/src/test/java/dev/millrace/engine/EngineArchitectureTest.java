@@ -27,7 +27,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Enforces the dependency rules in ARCHITECTURE.md. Think hard before changing one. */
+/**
+ * Enforces the rules of ARCHITECTURE.md that the modules do not. Think hard before changing one.
+ */
 @ArchTag("slow")
 @AnalyzeClasses(
     packages = "dev.millrace.engine",
@@ -55,67 +57,22 @@ class EngineArchitectureTest {
           "server");
 
   @ArchTest
-  static final ArchRule engineDoesNotDependOnToolsOrBenchmarks =
-      noClasses()
-          .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage("dev.millrace.tools..", "dev.millrace.bench..");
-
-  @ArchTest
-  static final ArchRule memoryAndStructuresDoNotDependOnHigherLayers =
-      noClasses()
-          .that()
-          .resideInAnyPackage(E + "memory..", E + "struct..")
-          .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage(
-              E + "keyspace..",
-              E + "value..",
-              E + "command..",
-              E + "protocol..",
-              E + "net..",
-              E + "pipeline..",
-              E + "persistence..",
-              E + "replication..",
-              E + "server..",
-              E + "config..",
-              E + "snapshot..");
-
-  @ArchTest
-  static final ArchRule keyspaceDoesNotDependOnCommandsOrNetwork =
+  static final ArchRule keyspaceDoesNotDependOnValuesOrSnapshots =
       noClasses()
           .that()
           .resideInAPackage(E + "keyspace..")
           .should()
           .dependOnClassesThat()
-          .resideInAnyPackage(
-              E + "value..",
-              E + "command..",
-              E + "protocol..",
-              E + "net..",
-              E + "pipeline..",
-              E + "persistence..",
-              E + "replication..",
-              E + "server..",
-              E + "config..",
-              E + "snapshot..");
+          .resideInAnyPackage(E + "value..", E + "snapshot..");
 
   @ArchTest
-  static final ArchRule valuesDoNotDependOnCommands =
+  static final ArchRule valuesDoNotDependOnSnapshots =
       noClasses()
           .that()
           .resideInAPackage(E + "value..")
           .should()
           .dependOnClassesThat()
-          .resideInAnyPackage(
-              E + "command..",
-              E + "protocol..",
-              E + "net..",
-              E + "pipeline..",
-              E + "persistence..",
-              E + "replication..",
-              E + "server..",
-              E + "snapshot..");
+          .resideInAPackage(E + "snapshot..");
 
   @ArchTest
   static final ArchRule protocolDoesNotDependOnNetwork =
@@ -124,16 +81,7 @@ class EngineArchitectureTest {
           .resideInAPackage(E + "protocol..")
           .should()
           .dependOnClassesThat()
-          .resideInAnyPackage(E + "net..", E + "command..", E + "pipeline..", E + "server..");
-
-  @ArchTest
-  static final ArchRule commandsDoNotDependOnThePipeline =
-      noClasses()
-          .that()
-          .resideInAnyPackage(E + "command..", E + "net..")
-          .should()
-          .dependOnClassesThat()
-          .resideInAPackage(E + "pipeline..");
+          .resideInAPackage(E + "net..");
 
   @ArchTest
   static void eachSubsystemIsUsedOnlyByHigherLayers(JavaClasses classes) {
@@ -334,8 +282,8 @@ class EngineArchitectureTest {
   static void clocksRandomnessAndThreadsComeFromTheEnvironment(JavaClasses classes) {
     Stream<String> uses =
         classes.stream()
-            .filter(each ->
-                each.getSource().orElseThrow().getUri().toString().matches(IN_THE_SERVER))
+            .filter(
+                each -> each.getSource().orElseThrow().getUri().toString().matches(IN_THE_SERVER))
             .filter(each -> !each.getName().matches(OUTSIDE_THE_SIMULATION))
             .flatMap(each -> each.getCodeUnitAccessesFromSelf().stream())
             .filter(access -> access.getTarget().getFullName().matches(DIRECT_USES))
