@@ -36,9 +36,9 @@
  *       consensus-*}: belong to the consensus plugin.
  * </ul>
  *
- * <p>There is one {@code transfer-*} thread per core, but at least 4 and at most 16. {@code
- * millrace-ledger} loads Chronicle Queue after the port is open (decision 0017). Decision 0009 says
- * when threads are woken.
+ * <p>Replicas that are current have one {@code transfer-*} thread per core, but at least 4 and at
+ * most 16. The others share one fewer. {@code millrace-ledger} loads Chronicle Queue after the port
+ * is open (decision 0017). Decision 0009 says when threads are woken.
  */
 @NullMarked
 package dev.millrace.engine;

@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
  * Writes one snapshot file, without forking. A dedicated thread takes raw entries from a {@link
  * SnapshotChannel} and encodes them as RDB.
  *
- * <p>The file is fsynced as it grows, because a large writeback would stall the AOF's fsync. At the
- * end:
+ * <p>The file is written back as it grows, because a large writeback would stall the AOF's fsync.
+ * At the end:
  *
  * <ol>
  *   <li>The checksum is written and the file is fsynced and closed. An earlier crash leaves a
