@@ -50,7 +50,8 @@ public class ControlEventStress {
     int[] seen = new int[1];
     try {
       poller.poll((event, sequence, endOfBatch) -> {
-        if (event.control() instanceof Integer payload && payload == event.selectedDb()) {
+        Integer payload = event.control();
+        if (payload != null && payload == event.selectedDb()) {
           seen[0] = (int) event.offset() + payload;
         } else {
           seen[0] = -1;
