@@ -95,7 +95,7 @@ public final class PersistenceSettings {
 
   /**
    * Millrace only: seconds to retain the AOF segments that a disconnected replica needs, even
-   * beyond the retention size and time limits.
+   * beyond the retention size. {@link #aofRetentionTime} ends this period early.
    */
   public final NumberDirective aofRetentionGrace;
 
