@@ -86,6 +86,36 @@ class PostponedRewriteTest {
   }
 
   @Test
+  @Simulated
+  void eachRewriteShouldGetMoreTimeOnlyOnceItsOwnWritesUseTheSpareRoom() {
+    SimulatedServer server =
+        SimulatedServer.startWithDisk(
+            300 * MEGA,
+            "aof-segment-size 7mb",
+            "auto-aof-rewrite-percentage 0",
+            "rdbcompression no");
+    Storage storage = server.insight().storage();
+    server.client().text("DEBUG", "POPULATE", "4000", "key", "4000");
+
+    for (int rewrite = 1; rewrite <= 2; rewrite++) {
+      server.client().text("CONFIG", "SET", "snapshot-max-rate", "1mb");
+      server.client().text("BGREWRITEAOF");
+      SimulatedServer.sleepMillis(500);
+      assertThat(storage.isSnapshotRoutine()).isTrue();
+
+      for (int megabytes = 0; megabytes < 50; megabytes++) {
+        server.client().text("SET", "k", VALUE);
+      }
+      assertThat(server.infoNumber("persistence", "aof_rewrite_in_progress")).isEqualTo(1);
+      assertThat(storage.isSnapshotRoutine()).isFalse();
+
+      server.client().text("CONFIG", "SET", "snapshot-max-rate", "0");
+      SimulatedServer.eventually(
+          () -> server.infoNumber("persistence", "aof_rewrite_in_progress") == 0);
+    }
+  }
+
+  @Test
   @Tag("long")
   void aRewriteShouldWaitForAGigabyteOrTheEndOfThePeakAndKeepThePastRestorable() throws Exception {
     try (LiveServer server = withBase("auto-aof-rewrite-min-size", "64mb")) {

@@ -35,6 +35,24 @@ class ReplyGateTest {
 
   @Simulated
   @Test
+  void aKeyspaceEventShouldWaitForTheFsyncOfItsWrite() {
+    try (SimulatedServer server =
+            SimulatedServer.start("appendfsync always", "notify-keyspace-events KA");
+        RespClient subscriber = server.connect()) {
+      subscriber.call("SUBSCRIBE", "__keyspace@0__:k");
+      server.disk.device().delayFsyncs(Duration.ofMillis(100));
+
+      server.client().send("SET", "k", "v");
+      sleepMillis(50);
+
+      assertThat(subscriber.hasInput()).isFalse();
+      assertThat(subscriber.readWire()).contains("set");
+      assertThat(server.client().readWire()).isEqualTo("+OK\r\n");
+    }
+  }
+
+  @Simulated
+  @Test
   void l7_aReplyThatWasHeldShouldNotCountAsOutputOnceItIsSent() {
     try (SimulatedServer server = SimulatedServer.start("appendfsync always")) {
       server.client().call("SET", "k", "v");

@@ -45,6 +45,9 @@ public final class ResourceInsight {
     add(found, "reply buffers", replies.mapped() - pooledReplies(replies));
     add(found, "holds", holds());
     add(found, "references to blocks", blockReferences());
+    if (found.isEmpty()) {
+      found.addAll(DepartedPeers.in(subsystems));
+    }
     return found;
   }
 

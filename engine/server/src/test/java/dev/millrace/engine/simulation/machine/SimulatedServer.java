@@ -2,6 +2,7 @@ package dev.millrace.engine.simulation.machine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.engine.server.Insight;
 import dev.millrace.engine.simulation.disk.Device;
 import dev.millrace.engine.simulation.disk.SimulatedDisk;
 import dev.millrace.engine.testing.Peer;
@@ -174,6 +175,11 @@ public final class SimulatedServer implements Peer, AutoCloseable {
   /** The most memory that the latest run has had mapped at once. */
   public long mappedBytesMax() {
     return runs.getLast().mappedBytesMax();
+  }
+
+  /** The inside of the latest run. */
+  public Insight insight() {
+    return new Insight(runs.getLast().server().orElseThrow());
   }
 
   public boolean isAlive() {
