@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /** What the {@link Journal} does once it has written the stream up to an event's offset. */
 public sealed interface JournalControl {
-  /** Begins a new segment. */
   JournalControl ROLL = new Roll();
 
+  /** Begins a new segment. */
   record Roll() implements JournalControl {}
 
   /** Records that the replication ID changes. */
@@ -18,11 +18,13 @@ public sealed interface JournalControl {
   /** Fsyncs, and then calls the listener once, if there is one. */
   record Fsync(@Nullable DurableListener listener) implements JournalControl {}
 
+  /** Applies changed settings. */
   record Configure(LogOptions options) implements JournalControl {}
 
   /** Records the beginning of a resync in the ledger. */
   record ResyncDecided(ResyncDecision decision) implements JournalControl {}
 
+  /** Records the outcome of a resync in the ledger. */
   record ResyncEnded(ResyncEnd end) implements JournalControl {}
 
   /** Stops this journal only. A replacement may receive what was meant for one that has failed. */
