@@ -29,7 +29,7 @@ public final class SpareRegions implements AutoCloseable {
       Region region = newest.next();
       if (region.bytes() >= bytes && region.bytes() <= OVERSIZE_FACTOR_MAX * bytes) {
         newest.remove();
-        keptBytes -= region.bytes();
+        keptBytes -= Pages.roundUp(region.bytes());
         return region;
       }
     }
@@ -49,10 +49,10 @@ public final class SpareRegions implements AutoCloseable {
       return;
     }
     kept.addLast(region);
-    keptBytes += region.bytes();
+    keptBytes += Pages.roundUp(region.bytes());
     while (keptBytes > BYTES_MAX) {
       Region oldest = kept.removeFirst();
-      keptBytes -= oldest.bytes();
+      keptBytes -= Pages.roundUp(oldest.bytes());
       oldest.close();
     }
   }
