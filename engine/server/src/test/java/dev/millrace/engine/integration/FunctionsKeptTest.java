@@ -100,8 +100,12 @@ class FunctionsKeptTest {
         load(master.client(), "streamed");
         Followers.awaitEqual(master, replica);
         assertHas(replica.client(), "copied", "streamed");
+        // The two encoders find different repetitions.
+        master.client().text("CONFIG", "SET", "rdbcompression", "no");
+        replica.client().text("CONFIG", "SET", "rdbcompression", "no");
         assertThat(replica.client().text("FUNCTION", "DUMP").length())
             .isEqualTo(master.client().text("FUNCTION", "DUMP").length());
+        master.client().text("CONFIG", "SET", "rdbcompression", "yes");
         master.client().text("FUNCTION", "DELETE", "copied");
         Followers.awaitEqual(master, replica);
         assertHas(replica.client(), "streamed");

@@ -101,6 +101,8 @@ record Ending(World world, Deployment deployment, Draw draw) {
     }
     deployment.members().forEach(this::awaitCleanup);
     restart(draw.of(deployment.members()), digest);
+    // The world's audit follows, which takes each server off the network.
+    deployment.members().forEach(member -> member.events.begin(BAD_LINK));
   }
 
   private static boolean flushLocalWrites(Member master) {
