@@ -69,13 +69,14 @@ public final class OpenSlotsFeed {
     if (link != null) {
       noteFullSync(link);
     }
-    if (link != null || server.clients().pauses().holdsWrites()) {
-      return;
-    }
     List<Replica> online =
         server.replication().replicas().attached().stream()
             .filter(replica -> replica.state() == Replica.State.ONLINE)
             .toList();
+    if (link != null || server.clients().pauses().holdsWrites()) {
+      informed = informed.stream().filter(online::contains).toList();
+      return;
+    }
     if (!informed.containsAll(online)) {
       cluster.recordKeeper().repeat();
       if (everAnnounced) {
