@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.WeakHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +70,7 @@ final class DepartedPeers {
     switch (target) {
       case Object[] array -> Arrays.stream(array).forEach(element -> follow(holder, element));
       case AtomicReference<?> reference -> follow(holder, reference.get());
+      case WeakHashMap<?, ?> _ -> {}
       case Map<?, ?> map when isJdks(map) -> {
         visitElements(holder, map.keySet());
         visitElements(holder, map.values());

@@ -45,10 +45,12 @@ public final class ResourceInsight {
     add(found, "reply buffers", replies.mapped() - pooledReplies(replies));
     add(found, "holds", holds());
     add(found, "references to blocks", blockReferences());
-    if (found.isEmpty()) {
-      found.addAll(DepartedPeers.in(subsystems));
-    }
     return found;
+  }
+
+  /** Describes the collections that contain a peer. Slow, because it visits every object. */
+  public List<String> departedPeers() {
+    return List.copyOf(DepartedPeers.in(subsystems));
   }
 
   private static void add(List<String> found, String what, long count) {

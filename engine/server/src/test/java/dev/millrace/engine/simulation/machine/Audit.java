@@ -19,6 +19,7 @@ final class Audit {
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final Duration POLL = Duration.ofMillis(20);
+  private static final Duration SLOW_POLL = Duration.ofSeconds(2);
 
   private static final String PIN = "a pin at .*";
   private static final String SEGMENT = ".*/stream-\\d+\\.aof(\\.zst)?";
@@ -83,6 +84,7 @@ final class Audit {
     config.persistence.snapshotMaxRate.value(0);
     node.network.unplug();
     awaitNone("has no connection left, and does not give back", this::leftAtRest);
+    awaitNone("has no connection left, and remembers", SLOW_POLL, resources::departedPeers);
   }
 
   /**
@@ -136,12 +138,16 @@ final class Audit {
   }
 
   private void awaitNone(String failure, Supplier<List<String>> findings) {
+    awaitNone(failure, POLL, findings);
+  }
+
+  private void awaitNone(String failure, Duration poll, Supplier<List<String>> findings) {
     long deadlineNanos = world.nanos() + PATIENCE.toNanos();
     while (node.isRunning() && !findings.get().isEmpty()) {
       if (world.nanos() > deadlineNanos) {
         throw new AssertionError(host + " " + failure + ": " + findings.get());
       }
-      world.sleep(POLL);
+      world.sleep(poll);
     }
   }
 }
