@@ -144,6 +144,7 @@ public final class Cluster {
     handoffs.tick();
     peerRecords.tick();
     requests.tick();
+    formerLeaders.tick();
     keeper.changed();
     probes.next();
     condition.tick();

@@ -52,6 +52,17 @@ public final class FormerLeaders {
     return known.nodes.all().stream().noneMatch(this::contains);
   }
 
+  /** After a forced takeover, does not wait for a former leader, which may be lost for good. */
+  void tick() {
+    if (mayLackSlots()) {
+      known.nodes.all().forEach(this::takeSlotsOf);
+    }
+  }
+
+  private boolean mayLackSlots() {
+    return known.leader != null && known.leader.mayLackSlots;
+  }
+
   /**
    * Takes the slots of a follower, if it is a former leader. Called periodically on the leader.
    *
@@ -74,7 +85,10 @@ public final class FormerLeaders {
         || inquiry.configEpoch != follower.configEpoch) {
       inquiry = new Inquiry(follower, follower.configEpoch, new RollCall(sender));
     }
-    List<Node> rivals = known.nodes.all().stream().filter(this::mayOwnSlots).toList();
+    List<Node> rivals =
+        known.nodes.all().stream()
+            .filter(node -> mayOwnSlots(node) && !(node == follower && mayLackSlots()))
+            .toList();
     rivals.forEach(inquiry.masters::ping);
     if (rivals.stream().allMatch(inquiry.masters::hasAnswered) && !known.hasReservedEpoch) {
       LOG.info("Taking over the slots that the former leader {} still owns", follower);

@@ -28,6 +28,9 @@ final class LeaderState {
   Basis basis = Basis.BLANK;
   long lastRequest;
 
+  /** Whether a forced takeover has adopted a record, which may be older than the shard's slots. */
+  boolean mayLackSlots;
+
   LeaderState(String group, long leaderEpoch, long startOffset) {
     this.group = group;
     this.leaderEpoch = leaderEpoch;

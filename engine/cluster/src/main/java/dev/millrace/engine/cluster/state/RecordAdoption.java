@@ -59,6 +59,7 @@ public final class RecordAdoption {
       leader.lastRequest = record.lastRequest();
       boolean isForced = record.leaderEpoch() < forcedEpoch || leaderEpoch == forcedEpoch;
       if (isCurrent(record, isForced)) {
+        leader.mayLackSlots = isForced;
         adopt(record, leader);
       } else {
         LOG.info("The shard's slot record is outdated; rebuilding it from this node's table");
@@ -95,7 +96,8 @@ public final class RecordAdoption {
     Node author = Objects.requireNonNullElse(known.nodes.find(record.author()), self);
     boolean isSuccessor = !record.author().equals(self.id()) || !self.isMaster();
     List<Node> former = List.of(self, self.shard(), author);
-    leader.basis = record.basis();
+    leader.basis =
+        leader.mayLackSlots && record.basis() == Basis.COMPLETE ? Basis.PARTIAL : record.basis();
     roles.markMaster(self);
     self.shardId(record.shardId());
     known.openSlots.masterClosedAll();

@@ -189,6 +189,7 @@ public final class SlotRequests {
       LOG.info("Imported {} slots: configEpoch set to {}", slots.cardinality(), self.configEpoch);
     }
     durable.changed();
+    sender.broadcastPong();
   }
 
   /** Called ten times a second. */

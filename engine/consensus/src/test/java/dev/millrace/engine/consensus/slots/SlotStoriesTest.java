@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Chosen orders of events in a slot move, in the simulation of {@link SlotMovesTest}. */
 @Tag("slow")
@@ -154,6 +155,82 @@ class SlotStoriesTest {
       leader.start();
       story.settle();
       assertThat(story.mover.migrate(story.slot, story.source, story.target)).isTrue();
+    });
+  }
+
+  /** A follower that was stopped has not heard of the slot; one that cannot replicate has. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aForcedTakeoverShouldKeepASlotThatItsRecordLacks(boolean hasHeard) {
+    play(story -> {
+      // Further moves to the target then take no new epoch.
+      assertThat(story.mover.importSlots(List.of(1), story.target)).isTrue();
+      story.cluster.awaitHealthy();
+      Service leader = story.target.leader();
+      Service follower = story.target.followers().getFirst();
+      if (hasHeard) {
+        story.cluster.require(follower, "CONFIG SET masteruser unknown masterauth wrong");
+        story.cluster.require(follower, "CLIENT KILL TYPE master");
+      } else {
+        follower.kill();
+      }
+      story.world.sleep(OUTAGE);
+      assertThat(story.mover.migrate(2, story.source, story.target)).isTrue();
+      story.world.sleep(OUTAGE);
+      story.target.nodes().forEach(Service::kill);
+      follower.start();
+      story.world.sleep(Duration.ofSeconds(2));
+      story.cluster.order(follower, "MILLRACE CONSENSUS TAKEOVER FORCE");
+      story.world.await("the takeover", OUTAGE, () -> story.target.leader() == follower);
+      if (hasHeard) {
+        story.world.sleep(OUTAGE.multipliedBy(2));
+        assertThat(Shards.text(follower, "CLUSTER INFO")).contains("cluster_state:ok");
+      }
+      leader.start();
+      story.settle();
+      assertThat(story.cluster.ownerOf(2)).isEqualTo(story.target);
+    });
+  }
+
+  @Test
+  void l5_aForcedTakeoverShouldNotTakeBackASlotThatOnlyItsTableHas() {
+    play(story -> {
+      Service leader = story.source.leader();
+      Service follower = story.source.followers().getFirst();
+      story.faults.begin(Cut.FOLLOWERS_FROM_BUS, story.source, Duration.ofSeconds(12));
+      assertThat(story.mover.migrate(story.slot, story.source, story.target)).isTrue();
+      story.world.sleep(OUTAGE);
+      story.source.nodes().forEach(Service::kill);
+      follower.start();
+      story.world.sleep(Duration.ofSeconds(2));
+      story.cluster.order(follower, "MILLRACE CONSENSUS TAKEOVER FORCE");
+      story.faults.awaitEnd();
+      story.world.sleep(OUTAGE);
+      leader.start();
+      story.settle();
+      assertThat(story.cluster.ownerOf(story.slot)).isEqualTo(story.target);
+    });
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void everyNodeShouldHearOfASlotsNewOwnerAtOnce(boolean isImport) {
+    play(story -> {
+      if (isImport) {
+        assertThat(story.mover.importSlots(List.of(story.slot), story.target)).isTrue();
+      } else {
+        story.moveAllKeys();
+        assertThat(story.assignOn(story.target)).isTrue();
+      }
+      story.world.sleep(Duration.ofMillis(100));
+
+      for (Service node : story.cluster.nodes()) {
+        assertThat(Shards.text(node, "CLUSTER NODES").lines())
+            .filteredOn(line -> line.startsWith(story.cluster.idOf(story.target.leader())))
+            .singleElement()
+            .asString()
+            .contains(" " + story.slot + " ");
+      }
     });
   }
 
