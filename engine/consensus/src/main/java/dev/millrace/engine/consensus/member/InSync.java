@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A slow ({@link FollowerPace}) or busy follower is removed only if the remaining nodes are a
  * majority and satisfy {@code min-replicas-to-write}. One that is making progress with a large
- * write ({@link ProgressWatch}) may be slow, but is not silent. Progress renews no lease.
+ * write ({@link ProgressWatch}) may be slow, but is not silent, short of an {@link Overload}.
+ * Progress renews no lease.
  */
 final class InSync {
   /** The commit offset value meaning that no write may be acknowledged. */
@@ -101,7 +102,10 @@ final class InSync {
      */
     Fault fault = Fault.NONE;
 
-    Peer(String node, String address, long since) {
+    final Overload overload;
+
+    Peer(String node, String address, long since, long timeout) {
+      overload = new Overload(timeout);
       this.node = node;
       this.address = address;
       this.since = since;
@@ -143,7 +147,7 @@ final class InSync {
     startOffset = host.end();
     for (Map.Entry<String, String> member : group.members().entrySet()) {
       if (!member.getKey().equals(group.leader().node())) {
-        Peer inherited = new Peer(member.getKey(), member.getValue(), host.nanos());
+        Peer inherited = new Peer(member.getKey(), member.getValue(), host.nanos(), timeout);
         inherited.isMember = true;
         inherited.proposedInVersion = group.version();
         host.info("Keeping in-sync replica " + inherited.address + " from the previous epoch");
@@ -307,7 +311,7 @@ final class InSync {
   /** Records that a follower is getting on with the writes behind which its ACK request waits. */
   void markProgress(String node, long now) {
     Peer peer = find(node);
-    if (peer != null) {
+    if (peer != null && !peer.overload.isLasting()) {
       // Dated back like an ACK request, so that a stall is noticed no later than at other times.
       peer.since = Math.max(peer.since, now - lease(peer.follower) / RENEWALS_PER_LEASE);
     }
@@ -365,7 +369,7 @@ final class InSync {
       if (peer != null) {
         connect(peer, follower);
       } else if (mayJoin(follower, now)) {
-        Peer caughtUp = new Peer(follower.node(), follower.address(), now);
+        Peer caughtUp = new Peer(follower.node(), follower.address(), now, timeout);
         connect(caughtUp, follower);
         peers.add(caughtUp);
       }
@@ -375,6 +379,7 @@ final class InSync {
       Follower follower = peer.follower;
       if (follower != null) {
         peer.since = Math.max(peer.since, leaseStart(follower));
+        peer.overload.sample(holdsLease(follower, now), host.end(), now);
         long durable = follower.durable();
         if (durable > peer.durable && ProgressWatch.isLarge(host.end() - durable)) {
           markProgress(peer.node, now);

@@ -184,6 +184,35 @@ class LargeWritesTest {
         });
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void aFollowerThatNeverCatchesUpWithClientsThatRetryShouldBeDismissed(Bottleneck bottleneck) {
+    play(
+        2,
+        run -> {
+          Service follower = run.followers.getFirst();
+          run.slowDown(follower, bottleneck, LONG.multipliedBy(2));
+          for (int i = 0; run.sites.isMember(follower); i++) {
+            assertThat(i).as("timeouts without a reply").isLessThan(10);
+            run.retry(BYTES / 4);
+          }
+        });
+  }
+
+  @Test
+  void largeWritesThatArriveInTurnShouldNotDismissAFollower() {
+    play(
+        2,
+        run -> {
+          run.slowDown(run.followers.getFirst(), Bottleneck.LINK, TIMEOUT.multipliedBy(3));
+          for (int i = 0; i < 2; i++) {
+            run.retry(BYTES);
+          }
+          run.write(1);
+          run.requireCommitWithoutChange();
+        });
+  }
+
   @Test
   void theLastCopyInAnotherZoneShouldStayHoweverLongItsLinkTakes() {
     play(
@@ -234,6 +263,14 @@ class LargeWritesTest {
         clients.add(client);
         client.timeout(LONG.multipliedBy(3));
         client.send("SET", "large", "v".repeat(BYTES / values));
+      }
+    }
+
+    /** Sends a value from a client that gives up after one timeout. */
+    void retry(int bytes) throws IOException {
+      try (RespClient client = world.connect(leader.host)) {
+        client.send("SET", "large", "v".repeat(bytes));
+        world.sleep(TIMEOUT);
       }
     }
 
