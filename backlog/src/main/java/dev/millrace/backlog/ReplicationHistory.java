@@ -195,9 +195,9 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
 
   /** As {@link #adopt}, for a master that has reported its earlier IDs. */
   public ReplicationHistory adoptReported(ReplicationHistory masters, long offset) {
-    // A list that lacks the ID with which this server resumed is not complete.
+    // A list that lacks the ID of this server's last write is not complete.
     boolean writerContinues =
-        masters.validUpTo(psyncId(offset)) >= 0
+        masters.validUpTo(writerAt(offset - 1)) >= 0
             && masters.earlier.stream().noneMatch(each -> each.validUpTo() == offset);
     return merge(masters, offset, writerContinues);
   }

@@ -125,6 +125,8 @@ class ReplicationHistoryTest {
   void aMasterThatReportsOnlyItsLastIdsShouldNotMakeAReplicaForgetItsOwn() {
     ReplicationHistory inInfo = ReplicationHistory.ofMaster(B).adopt(C, 30);
     assertThat(ReplicationHistory.ofMaster(A).adoptReported(inInfo, 10).writerAt(9)).isEqualTo(A);
+    ReplicationHistory beforeAWrite = ReplicationHistory.ofMaster(A).adopt(B, 10);
+    assertThat(beforeAWrite.adoptReported(inInfo, 10).writerAt(9)).isEqualTo(A);
   }
 
   @Test

@@ -315,7 +315,8 @@ final class Reader implements AutoCloseable {
         now.tags().history().validUpTo(id) >= 0
             || (formerHistory != null && formerHistory.validUpTo(id) >= 0);
     ReplicationHistory history = aofHasSeenIt ? now.tags().history() : request.history();
-    if (request.isOnReplica()) {
+    // A blocked request may outlast a promotion, which changes the ID.
+    if (request.isOnReplica() && history.id().equals(id)) {
       history = history.resumed(request.offset());
     }
     return history.equals(now.tags().history()) ? now.tags() : new HistoryTags(history);

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.changes.Node.Change;
 import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
+import dev.millrace.engine.testing.RespClient;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -91,6 +92,27 @@ class SameChangesOnEachNodeTest {
 
     assertThat(replica.client().call("XREAD", "STREAMS", "changes", ids(master).getLast()))
         .isNull();
+  }
+
+  @Test
+  @Simulated
+  void l5_aReaderThatWaitsAheadOfAReplicaShouldLearnOfItsPromotion() {
+    SimulatedServer master = node();
+    SimulatedServer replica = replicaOf(master);
+    write(master, replica);
+    master.routeTo(replica).stall();
+    write(master);
+    write(master);
+    try (RespClient reader = replica.connect()) {
+      reader.send("XREAD", "BLOCK", 0, "STREAMS", "changes", ids(master).getLast());
+      sleepMillis(500);
+      replica.client().text("REPLICAOF", "NO", "ONE");
+      for (int i = 0; i < 4; i++) {
+        write(replica);
+      }
+
+      assertThat(RespClient.render(reader.read())).contains("diverged at offset");
+    }
   }
 
   @Test
