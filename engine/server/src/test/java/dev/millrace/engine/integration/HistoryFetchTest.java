@@ -110,6 +110,36 @@ class HistoryFetchTest {
 
   @Test
   @Simulated
+  void aFetchShouldNotReplaceTimesByThoseOfItsMastersLateCatchUp() {
+    SimulatedServer late = node();
+    SimulatedServer master = new Outage(node(), late).master;
+    write(master, 200);
+    rewrite(master);
+    SimulatedServer current = joining(master, "repl-log-max-gap-percent 1");
+    sleepMillis(2000);
+    long from = master.offset();
+    master.routeTo(late).stall();
+    for (int i = 0; i < 5; i++) {
+      master.client().text("INCR", "counter");
+      sleepMillis(3000);
+    }
+    long to = master.offset();
+    List<String> accurate = times(current, from + 1, to - 1);
+    master.routeTo(late).resume();
+    sleepMillis(3000);
+    failOver(master, late);
+    current.follow(late);
+    long first = firstOffset(current);
+
+    current.client().text("CONFIG", "SET", "repl-log-max-gap-percent", "0");
+    awaitCoverage(current);
+
+    assertThat(firstOffset(current)).isLessThan(first);
+    assertThat(times(current, from + 1, to - 1)).isNotEmpty().isEqualTo(accurate);
+  }
+
+  @Test
+  @Simulated
   void theTimesOfASegmentShouldBeCompleteIfTheyTakeSeveralTurnsToSend() {
     SimulatedServer master = new Outage(node("aof-segment-size 1mb")).master;
     long from = master.offset();

@@ -6,6 +6,7 @@ import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.ThreadPriority;
 import dev.millrace.aof.files.DiskStep;
 import dev.millrace.aof.files.FileErrors;
+import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.aof.transfer.SegmentProtocol;
@@ -214,16 +215,28 @@ final class SegmentFetcher {
 
   private void receive(MasterConnection conn, SegmentOffer offer, byte[] buffer)
       throws IOException {
-    try (WriteTimesFile.Older older = new WriteTimesFile(log.directory()).older()) {
+    WriteTimesFile own = new WriteTimesFile(log.directory());
+    try (WriteTimesFile.Older older = own.older()) {
+      boolean isOwnBetter = false;
       String line = conn.line();
       for (; !SegmentProtocol.isChecksum(line); line = conn.line()) {
-        older.add(SegmentProtocol.parseMark(line));
+        TimeMark mark = SegmentProtocol.parseMark(line);
+        isOwnBetter = isOwnBetter || (mark.offset() > offer.end() && isLateReceipt(mark, own));
+        if (!isOwnBetter) {
+          older.add(mark);
+        }
       }
       int crc32c = SegmentProtocol.parseChecksum(line);
       DiskStep addSegment = target.receive(offer, crc32c, bytes -> read(conn, buffer, bytes));
       times.prepend(older, log, target, addSegment);
     }
     SegmentProtocol.requireEnd(conn.line());
+  }
+
+  /** Whether the master was a replica then, and received those writes after this node did. */
+  private static boolean isLateReceipt(TimeMark mark, WriteTimesFile own) throws IOException {
+    TimeMark here = mark.origin() == TimeMark.Origin.RECEIPT ? own.firstFrom(mark.offset()) : null;
+    return here != null && here.millis() < mark.millis();
   }
 
   private void requireNotCancelled() throws IOException {
