@@ -16,8 +16,8 @@ import java.util.Arrays;
  * <p>Owned by: one thread.
  */
 final class LzfEncoder {
-  /** The longest block. */
-  static final int BLOCK_BYTES = 0xffff;
+  /** The longest block. With the header of {@link PackedBlocks}, four of them fill a page. */
+  static final int BLOCK_BYTES = 0xfffc;
 
   private static final int LITERAL_RUN_MAX = 32;
   private static final int SHORT_RUN_MAX = 2 * Long.BYTES;

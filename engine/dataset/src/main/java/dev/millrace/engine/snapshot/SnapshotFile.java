@@ -148,7 +148,10 @@ public final class SnapshotFile {
     return this;
   }
 
-  /** Sets a callback that the snapshot thread runs with the size of each consumed chunk. */
+  /**
+   * Sets a callback that the snapshot thread runs with the size of each consumed chunk, and with 0
+   * for each piece that it reads back from the scratch file.
+   */
   public SnapshotFile whenConsumed(IntConsumer listener) {
     whenConsumed = listener;
     return this;
@@ -248,6 +251,7 @@ public final class SnapshotFile {
     boolean spill = channel.shouldSpill();
     if (spilled.hasReady() && !spill) {
       spilled.encodeSome();
+      whenConsumed.accept(0);
       return true;
     }
     SnapshotChunk chunk = channel.take();
@@ -311,6 +315,7 @@ public final class SnapshotFile {
         }
       }
       scratch.take(extent, into);
+      whenConsumed.accept(0);
     }
 
     private @Nullable SnapshotChunk takeQueued() throws IOException {

@@ -51,6 +51,7 @@ public final class Snapshots implements Slice {
   private long emittedByWalk; // set when the keyspace scan has finished
   private long startCount;
   private final AtomicLong consumedBytes = new AtomicLong();
+  private final AtomicLong steps = new AtomicLong();
   private long bytesAtStart;
   private long lastStartPauseNanos;
   private Supplier<List<byte[]>> libraries = List::of;
@@ -170,12 +171,13 @@ public final class Snapshots implements Slice {
 
   private void consumed(int bytes) {
     consumedBytes.addAndGet(bytes);
+    steps.incrementAndGet();
     ring.wake();
   }
 
   /** A counter that increases while a snapshot is making progress. Any thread. */
   public long progress() {
-    return consumedBytes.get();
+    return steps.get();
   }
 
   /** The running snapshot's output before compression, with the chunk that is being written. */

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -116,6 +117,53 @@ class SnapshotFileTest {
     RdbImage image = RdbImage.read(file);
     assertThat(image.item(0, "long").value().equals(RdbImage.latin(value))).isTrue();
     assertThat(image.item(0, "next").value().equals("\0".repeat(3 * CHUNK))).isTrue();
+  }
+
+  @Test
+  void blocksThatDoNotCompressShouldFillTheirSlotsInTheScratchFile() throws Exception {
+    byte[] block = Bytes.noise(new SplittableRandom(3), LzfEncoder.BLOCK_BYTES);
+    List<Integer> pages = new ArrayList<>();
+    try (PackedBlocks blocks = new PackedBlocks(new LzfEncoder(), block)) {
+      blocks.overflowTo(
+          new PackedBlocks.Overflow() {
+            @Override
+            public long put(ByteBuffer page) {
+              pages.add(page.remaining());
+              return pages.size();
+            }
+
+            @Override
+            public void take(long handle, ByteBuffer into) {
+              throw new AssertionError("the string is not written");
+            }
+          });
+      while (pages.size() < 2) {
+        blocks.add(block.length);
+      }
+    }
+
+    assertThat(pages).containsOnly(SnapshotChannel.CHUNK_BYTES);
+  }
+
+  @Test
+  void shouldReportProgressWhileItWritesALongString() throws Exception {
+    byte[] value = Bytes.noise(new SplittableRandom(4), 3 * PackedBlocks.MEMORY_BYTES_MAX);
+    AtomicLong written = new AtomicLong();
+    AtomicLong writtenAtReport = new AtomicLong();
+    AtomicLong gapMax = new AtomicLong();
+    SnapshotChannel channel =
+        file(watched(written::set), Options.DEFAULT)
+            .whenConsumed(_ ->
+                gapMax.accumulateAndGet(
+                    written.get() - writtenAtReport.getAndSet(written.get()), Math::max))
+            .start();
+    put(channel, 0, "long", -1, value);
+    put(channel, 0, "next", -1, new byte[3 * CHUNK]);
+    channel.finish();
+
+    assertThat(outcome().bytes()).isGreaterThan(value.length);
+    assertThat(writtenAtReport.get()).isGreaterThan(value.length - (2L << 20));
+    assertThat(gapMax.get()).isLessThan(PackedBlocks.MEMORY_BYTES_MAX + (2L << 20));
   }
 
   @Test
@@ -375,15 +423,18 @@ class SnapshotFileTest {
   }
 
   private SnapshotChannel start(SnapshotStore store, Options options) {
+    return file(store, options).start();
+  }
+
+  private SnapshotFile file(SnapshotStore store, Options options) {
     return new SnapshotFile(
-            store,
-            directory.resolve("base.tmp"),
-            HEADER,
-            sizes(),
-            options,
-            System::nanoTime,
-            ended::complete)
-        .start();
+        store,
+        directory.resolve("base.tmp"),
+        HEADER,
+        sizes(),
+        options,
+        System::nanoTime,
+        ended::complete);
   }
 
   private SnapshotOutcome outcome() throws Exception {
