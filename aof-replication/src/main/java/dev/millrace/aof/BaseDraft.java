@@ -36,9 +36,9 @@ public final class BaseDraft implements WritableByteChannel {
   private static final long CHECK_EVERY_BYTES = 1L << 20;
 
   /**
-   * How far the file may be ahead of the disk: as far as a segment of the default size, so that
-   * they share a slow disk evenly. Fsyncs would bound that too, but one can take seconds, and
-   * writers wait for a snapshot that stands still.
+   * How far the file may be ahead of the disk: as far as one piece of a segment of the default
+   * size, so that they share a slow disk evenly. Fsyncs would bound that too, but one can take
+   * seconds, and writers wait for a snapshot that stands still.
    */
   private static final long IN_FLIGHT_BYTES_MAX = 4L << 20;
 

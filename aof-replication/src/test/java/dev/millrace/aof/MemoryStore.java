@@ -92,6 +92,9 @@ final class MemoryStore implements SegmentStore {
   Observer observer = operation -> {};
   Predicate<String> syncFails = name -> false;
 
+  /** The length of each range whose write-back was awaited. */
+  final List<Long> writeBacks = new ArrayList<>();
+
   /**
    * Selects the files whose fsync fails with ENOSPC. This happens on volumes that allocate space
    * only when data is flushed.
@@ -348,6 +351,11 @@ final class MemoryStore implements SegmentStore {
         inode.synced = write.applied(inode.synced);
       }
       inode.unsynced.clear();
+    }
+
+    @Override
+    public void writeBack(long from, long to) {
+      writeBacks.add(to - from);
     }
 
     @Override

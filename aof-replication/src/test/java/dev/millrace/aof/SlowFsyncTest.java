@@ -213,6 +213,16 @@ class SlowFsyncTest {
 
   @Test
   @Tag("slow")
+  void aSmallSegmentShouldGoToTheDiskInFewRoundTrips() throws Exception {
+    append(stream.add(TestStream.command("SET", "k", "v".repeat(5 << 20))));
+    fill(1);
+    runPendingFsyncs();
+
+    assertThat(store.writeBacks).containsExactly(2L << 20, 2L << 20);
+  }
+
+  @Test
+  @Tag("slow")
   void l7_aLargeSegmentShouldLetTheJournalGoOnWhileItIsWrittenBack() throws Exception {
     append(stream.add(TestStream.command("SET", "k", "v".repeat(4 << 20))));
     int before = store.syncs;

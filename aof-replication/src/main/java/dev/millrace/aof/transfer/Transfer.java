@@ -162,14 +162,21 @@ public final class Transfer implements TurnTaker {
     }
     // From now on the source keeps the unread segments from being deleted (laws L3, L4).
     start.pin().close();
-    Source source;
+    TransferEncoder encoder = null;
     try {
       LinkCompression link = target.compression();
-      source = new Source(segments, link == null ? null : new TransferEncoder(socket, link));
+      encoder = link == null ? null : new TransferEncoder(socket, link);
+      return begin(new Source(segments, encoder));
     } catch (IOException | RuntimeException | Error e) {
-      segments.close();
-      throw e;
+      // No stage holds them yet.
+      try (segments;
+          TransferEncoder _ = encoder) {
+        throw e;
+      }
     }
+  }
+
+  private Wait begin(Source source) {
     BaseDelivery delivery = start.base();
     if (delivery == null) {
       return beginStream(source, "the AOF holds the replica's offset");
