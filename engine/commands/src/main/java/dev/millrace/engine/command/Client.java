@@ -536,9 +536,11 @@ public final class Client {
    * discarded, discard it first, or the messages would be lost with it.
    */
   public void flushDeferredMessages() {
-    if (deferredMessages != null) {
-      deferredMessages.writeTo(reply);
+    DeferredMessages messages = deferredMessages;
+    if (messages != null) {
+      // The output limit is checked as the reply grows, and must not count them twice.
       deferredMessages = null;
+      messages.writeTo(reply);
     }
   }
 

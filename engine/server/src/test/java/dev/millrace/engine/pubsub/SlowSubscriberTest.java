@@ -57,6 +57,24 @@ class SlowSubscriberTest {
   }
 
   @Test
+  void aMessageToItsOwnPublisherShouldCountOnce() {
+    try (InProcessServer server =
+            InProcessServer.start(
+                directory,
+                "--redis-version",
+                "8.8",
+                "--client-output-buffer-limit",
+                "pubsub 1mb 0 0");
+        RespClient client = RespClient.connect(server.port())) {
+      client.wire("HELLO", 3);
+      client.wire("SUBSCRIBE", "news");
+
+      assertThat(client.wire("PUBLISH", "news", new byte[800_000])).isEqualTo(":1\r\n");
+      assertThat(client.readWire()).hasSizeGreaterThan(800_000);
+    }
+  }
+
+  @Test
   void l7_shouldDisconnectASubscriberThatStaysOverTheSoftLimit() {
     try (InProcessServer server =
             InProcessServer.start(
