@@ -94,6 +94,11 @@ final class AofCreator {
     environment.newThread("log-start", steps).start();
   }
 
+  /** See {@link LogLocations#retirePrevious}. */
+  void retirePrevious() {
+    places.retirePrevious();
+  }
+
   /** Opens the new AOF and starts its journal. Returns an error message, or null on success. */
   private @Nullable String open(
       Change change, Purpose purpose, LogLocations.StartPoint startPoint, boolean isOnDisk) {

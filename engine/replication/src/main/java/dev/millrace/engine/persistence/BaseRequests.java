@@ -263,6 +263,9 @@ public final class BaseRequests implements Slice {
   public boolean run(long nowMillis) {
     lifeCycle.update();
     LogState state = lifeCycle.state();
+    if (state == LogState.RUNNING && lifeCycle.isForRestart()) {
+      creator.retirePrevious();
+    }
     set(
         Cause.FIRST_BASE,
         state == LogState.AWAITS_BASE && lifeCycle.isAppendonlyOn() && !bases.isInProgress());

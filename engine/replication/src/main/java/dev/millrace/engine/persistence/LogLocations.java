@@ -35,6 +35,7 @@ final class LogLocations {
   // The directory of the AOF that only serves replicas, if any. Volatile, because one thread
   // creates that AOF and another replaces it.
   private volatile @Nullable Path replicaLogDirectory;
+  private volatile @Nullable PreviousLog previous;
 
   /**
    * The starting point of a new AOF.
@@ -65,13 +66,32 @@ final class LogLocations {
   }
 
   /**
-   * Creates a persistent AOF in the configured directory. If that directory already exists, it is
-   * renamed first.
+   * Creates a persistent AOF in the configured directory. If that directory already exists, it
+   * becomes the {@link PreviousLog}.
    */
   SegmentedLog forRestart(StartPoint from) throws IOException {
     directories.lock(from.directory, Duration.ZERO);
-    OldLogs.renameExisting(environment, from.directory, from.options.name());
+    PreviousLog found = new PreviousLog(environment, from.directory, from.options.name());
+    found.setAside();
+    previous = found;
     return createIn(from.directory, from);
+  }
+
+  /** Called on the executor while the persistent AOF has a base. */
+  void retirePrevious() {
+    PreviousLog found = previous;
+    if (found != null) {
+      previous = null;
+      environment.newThread("log-start", () -> retire(found)).start();
+    }
+  }
+
+  private static void retire(PreviousLog found) {
+    try {
+      found.retire();
+    } catch (IOException e) {
+      LOG.warn("Cannot rename the previous AOF: {}", FileErrors.of(e));
+    }
   }
 
   /**

@@ -32,15 +32,21 @@ public final class OldLogs {
   public static void renameExisting(Environment environment, Path directory, String logName)
       throws IOException {
     if (Files.exists(directory)) {
-      boolean redis = RedisLog.isIn(directory, logName);
-      Path renamed = renamedPath(environment, directory, redis ? REDIS_SUFFIX : OLD_SUFFIX);
-      Files.move(directory, renamed);
-      LOG.warn(
-          "{} contained {} AOF, which was renamed to {} and can be deleted",
-          directory,
-          redis ? "a redis-server" : "an older",
-          renamed);
+      rename(environment, directory, directory, logName);
     }
+  }
+
+  /** Renames the AOF in {@code from}, which was once in {@code directory}. */
+  static void rename(Environment environment, Path from, Path directory, String logName)
+      throws IOException {
+    boolean redis = RedisLog.isIn(from, logName);
+    Path renamed = renamedPath(environment, directory, redis ? REDIS_SUFFIX : OLD_SUFFIX);
+    Files.move(from, renamed);
+    LOG.warn(
+        "{} contained {} AOF, which was renamed to {} and can be deleted",
+        directory,
+        redis ? "a redis-server" : "an older",
+        renamed);
   }
 
   /** The path to which an old AOF is renamed. */

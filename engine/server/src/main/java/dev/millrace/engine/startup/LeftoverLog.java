@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * Keeps startup from loading a stale AOF. A redis-server that runs without {@code appendonly} saves
  * to the RDB file, and leaves any old AOF untouched. So if {@code appendonly} is not configured,
  * Millrace loads whichever is newer, the AOF or the RDB file. With an explicit {@code appendonly
- * yes} the AOF is always loaded, as in Redis.
+ * yes} the AOF is loaded, as in Redis, unless it is a restored {@code PreviousLog}.
  *
  * <p>Owned by: the thread that starts the server.
  */
@@ -45,11 +45,16 @@ final class LeftoverLog {
    * too.
    */
   static void renameIfStale(Environment environment, Config config) throws IOException {
+    if (!config.persistence.appendonly.isExplicit()) {
+      renameIfOlder(environment, config);
+    }
+  }
+
+  /** As {@link #renameIfStale}, but also with an explicit {@code appendonly yes}. */
+  static void renameIfOlder(Environment environment, Config config) throws IOException {
     Path rdb = config.persistence.rdbFile();
     Path log = logPath(config);
-    if (config.persistence.appendonly.isExplicit()
-        || !Files.isRegularFile(rdb)
-        || !Files.exists(log)) {
+    if (!Files.isRegularFile(rdb) || !Files.exists(log)) {
       return;
     }
     Map<String, String> aux;
@@ -68,12 +73,14 @@ final class LeftoverLog {
     Files.move(log, renamed, StandardCopyOption.ATOMIC_MOVE);
     LOG.warn(
         "loading {} (saved {}) because it is newer than the existing AOF (written {})."
-            + " The AOF was renamed to {}, unchanged. With appendonly yes in the"
-            + " configuration, the AOF is always loaded instead",
+            + " The AOF was renamed to {}, unchanged{}",
         rdb,
         saved,
         written,
-        renamed);
+        renamed,
+        config.persistence.appendonly.isExplicit()
+            ? ""
+            : ". With appendonly yes in the configuration, the AOF is always loaded instead");
   }
 
   /**

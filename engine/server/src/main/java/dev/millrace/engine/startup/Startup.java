@@ -23,6 +23,7 @@ import dev.millrace.engine.persistence.AofSettings;
 import dev.millrace.engine.persistence.ChannelCopy;
 import dev.millrace.engine.persistence.ForeignDumps;
 import dev.millrace.engine.persistence.LogDirectories;
+import dev.millrace.engine.persistence.PreviousLog;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.recovery.DatasetLoader;
 import dev.millrace.engine.recovery.LoadProgress;
@@ -134,7 +135,17 @@ public record Startup(
     // corruption.
     directories.lock(config.persistence.logDirectory(), DirectoryLock.SHUTDOWN_WAIT);
     RedisLogImport.finishInterrupted(config);
-    LeftoverLog.renameIfStale(environment, config);
+    PreviousLog previous =
+        new PreviousLog(
+            environment,
+            config.persistence.logDirectory(),
+            config.persistence.appendfilename.value());
+    if (previous.restore()) {
+      // The server has run without that AOF, and may have saved meanwhile.
+      LeftoverLog.renameIfOlder(environment, config);
+    } else {
+      LeftoverLog.renameIfStale(environment, config);
+    }
     RedisLog redisLog = RedisLog.find(config);
     if (redisLog != null) {
       return ofRedisLog(environment, redisLog);

@@ -187,6 +187,68 @@ class AofLifeCycleTest {
     assertThat(master.log()).contains("for a full sync to memory");
   }
 
+  /** Has left its full AOF behind, and has accepted a write without it. */
+  private static SimulatedServer withAofTurnedOffOnAFullDisk() {
+    SimulatedServer server = SimulatedServer.start("appendonly yes", "save \"\"");
+    server.client().text("SET", "key", "fsynced");
+    server.client().call("WAITAOF", 1, 0, 0);
+    server.disk.fillUpTo(0);
+    assertThat(writeUntilRefused(server)).contains("MISCONF");
+    server.client().text("CONFIG", "SET", "appendonly", "no");
+    sleepMillis(3000);
+    server.client().text("SET", "key", "later");
+    return server;
+  }
+
+  private static void crashBeforeTheFirstBase(SimulatedServer server) {
+    server.client().text("CONFIG", "SET", "rdb-key-save-delay", 60_000_000, "appendonly", "yes");
+    sleepMillis(5000);
+    assertThat(server.log()).doesNotContain("can be deleted");
+    server.kill();
+    server.disk.freeForeignSpace();
+    server.restart();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @Simulated
+  void l5_anAofShouldBeLoadedUntilItsSuccessorHasABase(boolean hasRoom) {
+    SimulatedServer server = withAofTurnedOffOnAFullDisk();
+    if (hasRoom) {
+      server.disk.freeForeignSpace();
+    }
+
+    crashBeforeTheFirstBase(server);
+
+    assertThat(server.client().text("GET", "key")).isEqualTo("fsynced");
+  }
+
+  @Test
+  @Simulated
+  void aLaterDumpShouldBeLoadedInsteadOfAnAofWhoseSuccessorHasNoBase() {
+    SimulatedServer server = withAofTurnedOffOnAFullDisk();
+    server.disk.freeForeignSpace();
+    server.client().text("SAVE");
+
+    crashBeforeTheFirstBase(server);
+
+    assertThat(server.client().text("GET", "key")).isEqualTo("later");
+  }
+
+  @Test
+  @Simulated
+  void anAofShouldBeCalledDispensableOnceItsSuccessorHasABase() {
+    SimulatedServer server = withAofTurnedOffOnAFullDisk();
+    server.disk.freeForeignSpace();
+
+    server.client().text("CONFIG", "SET", "appendonly", "yes");
+
+    eventually(() -> server.log().contains("can be deleted"));
+    server.kill();
+    server.restart();
+    assertThat(server.client().text("GET", "key")).isEqualTo("later");
+  }
+
   @Test
   @Simulated
   void aPromotedReplicaShouldRefuseWritesOnAFullDisk() {

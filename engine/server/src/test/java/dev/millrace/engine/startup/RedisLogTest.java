@@ -244,6 +244,7 @@ class RedisLogTest {
       server.client().text("CONFIG", "SET", "appendonly", "yes");
       await().until(() -> contents(log).keySet().stream().anyMatch(RedisManifest::isMillraceFile));
       await().until(() -> server.infoNumber("persistence", "aof_rewrite_in_progress") == 0);
+      await().until(() -> !Files.exists(directory.resolve("appendonlydir.previous")));
       assertThat(contents(renamedAof("appendonlydir"))).isEqualTo(before);
     }
     try (InProcessServer again = InProcessServer.start(directory, WITH_AOF)) {

@@ -1,0 +1,73 @@
+package dev.millrace.engine.persistence;
+
+import dev.millrace.aof.directory.LogFiles;
+import dev.millrace.aof.format.Manifest;
+import dev.millrace.backlog.Environment;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The AOF that {@code CONFIG SET appendonly yes} finds in its directory. It may be the only copy of
+ * the data, so it waits under a fixed name until the new AOF has a base, and with that a manifest.
+ *
+ * <p>Threads: any that may do I/O.
+ */
+public final class PreviousLog {
+  private static final Logger LOG = LoggerFactory.getLogger(PreviousLog.class);
+
+  private final Environment environment;
+  private final Path directory;
+  private final Path previous;
+  private final String logName;
+
+  public PreviousLog(Environment environment, Path directory, String logName) {
+    this.environment = environment;
+    this.directory = directory;
+    this.logName = logName;
+    previous = directory.resolveSibling(directory.getFileName() + ".previous");
+  }
+
+  /** Makes way for a new AOF. */
+  void setAside() throws IOException {
+    retire();
+    if (Files.exists(previous)) {
+      deleteUnfinished();
+    } else if (Files.exists(directory)) {
+      Files.move(directory, previous);
+      LOG.info("Keeping the previous AOF in {} until the new one has a base", previous);
+    }
+  }
+
+  /** Renames it for good, if the new AOF has a base. */
+  void retire() throws IOException {
+    if (Files.exists(previous) && Files.exists(directory.resolve(Manifest.fileName(logName)))) {
+      OldLogs.rename(environment, previous, directory, logName);
+    }
+  }
+
+  /** At a start, takes it back if the new AOF has no base. Returns whether it did. */
+  public boolean restore() throws IOException {
+    retire();
+    if (!Files.exists(previous)) {
+      return false;
+    }
+    deleteUnfinished();
+    Files.move(previous, directory);
+    LOG.warn(
+        "The server ended before the first rewrite after CONFIG SET appendonly yes had finished."
+            + " The previous AOF is back in {}",
+        directory);
+    return true;
+  }
+
+  private void deleteUnfinished() throws IOException {
+    if (Files.exists(directory.resolve(LogFiles.REPLICAS_ONLY))) {
+      OldLogs.delete(directory);
+    } else {
+      OldLogs.renameExisting(environment, directory, logName);
+    }
+  }
+}
