@@ -75,7 +75,8 @@ enum Mistake {
       "the elected",
       returns("member.Member.mayLead", true),
       returns("group.Register.mayStand", true),
-      returns("group.Register.mayLead", true)),
+      returns("group.Register.mayLead", true),
+      replace("group.Group.brokenBy", code -> code.aconst_null().areturn())),
   EVERY_TAKEOVER_IS_FORCED(
       Story.A_DISMISSED_NODE_SURVIVES,
       "the elected",
