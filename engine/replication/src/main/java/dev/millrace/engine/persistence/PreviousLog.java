@@ -6,12 +6,13 @@ import dev.millrace.backlog.Environment;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The AOF that {@code CONFIG SET appendonly yes} finds in its directory. It may be the only copy of
- * the data, so it waits under a fixed name until the new AOF has a base, and with that a manifest.
+ * the data, so it waits under a fixed name until the new AOF has a base.
  *
  * <p>Threads: any that may do I/O.
  */
@@ -43,8 +44,21 @@ public final class PreviousLog {
 
   /** Renames it for good, if the new AOF has a base. */
   void retire() throws IOException {
-    if (Files.exists(previous) && Files.exists(directory.resolve(Manifest.fileName(logName)))) {
+    if (Files.exists(previous) && hasBase()) {
       OldLogs.rename(environment, previous, directory, logName);
+    }
+  }
+
+  /** The base of a full sync is complete before the manifest lists it. */
+  private boolean hasBase() throws IOException {
+    if (!Files.isDirectory(directory)) {
+      return false;
+    }
+    try (Stream<Path> files = Files.list(directory)) {
+      return files
+          .map(file -> String.valueOf(file.getFileName()))
+          .anyMatch(name ->
+              name.equals(Manifest.fileName(logName)) || name.startsWith(LogFiles.RESTART_PREFIX));
     }
   }
 

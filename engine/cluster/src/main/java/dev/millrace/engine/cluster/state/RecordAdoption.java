@@ -109,7 +109,9 @@ public final class RecordAdoption {
         inherit(slot, laterOwner(slot, record, former));
       } else if (owner != null
           && former.contains(owner)
-          && (owner == self || leader.basis == Basis.COMPLETE || released.get(slot))) {
+          && ((owner == self && !leader.mayLackSlots)
+              || leader.basis == Basis.COMPLETE
+              || released.get(slot))) {
         known.slots.free(slot);
       }
     }

@@ -52,6 +52,7 @@ final class InSync {
     NONE,
     LEAVING,
     SILENT,
+    OVERLOADED,
     BUSY,
     SLOW,
     OUTSIDE_SHARD
@@ -481,7 +482,7 @@ final class InSync {
     }
     boolean isSilent = isSilent(peer, now);
     if (isSilent && now - peer.busyAt >= lease(peer.follower)) {
-      return Fault.SILENT;
+      return peer.overload.isLasting() ? Fault.OVERLOADED : Fault.SILENT;
     }
     if (peer.follower != null
         && now - peer.inShardAt >= JOIN_NANOS
@@ -560,6 +561,7 @@ final class InSync {
           case OUTSIDE_SHARD -> "the cluster does not know it as a replica of this node";
           case BUSY -> "it has not replied since it began a long command";
           case SLOW -> pace.dismissed(peer.node, host.nanos());
+          case OVERLOADED -> "writes keep arriving faster than its link or its disk takes them";
           case NONE, SILENT ->
               "it has confirmed no fsync for "
                   + TimeUnit.NANOSECONDS.toMillis(lease(peer.follower))

@@ -196,6 +196,9 @@ class LargeWritesTest {
             assertThat(i).as("timeouts without a reply").isLessThan(10);
             run.retry(BYTES / 4);
           }
+          run.world.sleep(TIMEOUT);
+          assertThat(run.leader.call("MILLRACE", "CONSENSUS", "CHANGES").toString())
+              .contains("writes keep arriving faster");
         });
   }
 

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.consensus.slots.Faults.Blow;
 import dev.millrace.engine.consensus.slots.Faults.Cut;
+import dev.millrace.engine.simulation.disk.SimulatedDisk;
 import dev.millrace.engine.simulation.machine.Route;
 import dev.millrace.engine.simulation.machine.Service;
 import dev.millrace.engine.simulation.machine.World;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -187,6 +189,29 @@ class SlotStoriesTest {
         assertThat(Shards.text(follower, "CLUSTER INFO")).contains("cluster_state:ok");
       }
       leader.start();
+      story.settle();
+      assertThat(story.cluster.ownerOf(2)).isEqualTo(story.target);
+    });
+  }
+
+  @Test
+  void aLeaderWithATruncatedAofShouldKeepTheSlotsOfItsFile() {
+    play(story -> {
+      assertThat(story.mover.importSlots(List.of(1), story.target)).isTrue();
+      story.cluster.awaitHealthy();
+      Service leader = story.target.leader();
+      SimulatedDisk earlier = leader.disk.snapshot();
+      assertThat(story.mover.migrate(2, story.source, story.target)).isTrue();
+      story.world.sleep(OUTAGE);
+      story.target.nodes().forEach(Service::kill);
+      byte[] table = leader.disk.read("/data", "nodes.conf");
+      leader.disk.restore(earlier);
+      Files.write(leader.disk.mount().getPath("/data/nodes.conf"), table);
+      leader.start();
+      story.world.sleep(Duration.ofSeconds(2));
+      story.cluster.order(leader, "MILLRACE CONSENSUS TAKEOVER FORCE");
+      story.world.sleep(OUTAGE);
+      story.target.nodes().forEach(Service::start);
       story.settle();
       assertThat(story.cluster.ownerOf(2)).isEqualTo(story.target);
     });
