@@ -9,6 +9,7 @@ import java.lang.classfile.ClassTransform;
 import java.lang.classfile.CodeBuilder;
 import java.lang.classfile.CodeModel;
 import java.lang.classfile.MethodModel;
+import java.security.ProtectionDomain;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -50,7 +51,9 @@ public final class MutatingLoader extends ClassLoader {
       for (Mutation mutation : mutations) {
         bytes = name.equals("dev.millrace." + mutation.className) ? mutate(bytes, mutation) : bytes;
       }
-      return defineClass(name, bytes, 0, bytes.length);
+      // The audit tells the product from the tests by where a class comes from.
+      ProtectionDomain origin = Class.forName(name, false, getParent()).getProtectionDomain();
+      return defineClass(name, bytes, 0, bytes.length, origin);
     } catch (IOException e) {
       throw new ClassNotFoundException(name, e);
     }
