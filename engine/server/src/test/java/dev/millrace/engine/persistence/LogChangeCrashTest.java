@@ -75,7 +75,7 @@ class LogChangeCrashTest {
   }
 
   @Test
-  void recoveryShouldIgnoreANewAofWithoutABaseSnapshot() throws IOException {
+  void recoveryShouldLoadTheOlderAofUntilTheNewOneHasABase() throws IOException {
     createOlderAof();
     try (StreamOnDisk store = new StreamOnDisk(directory)) {
       LogLocations places = places(store);
@@ -88,12 +88,12 @@ class LogChangeCrashTest {
             assertThat(recoverCopy()).isEqualTo("older");
             SegmentedLog next =
                 places.forRestart(places.at(change.offset(), store.lifeCycle.options()));
-            assertThat(recoverCopy()).isEqualTo(THE_RDB_FILE);
+            assertThat(recoverCopy()).isEqualTo("older");
             return next;
           });
       store.appendEcho("new");
       store.awaitWritten();
-      assertThat(recoverCopy()).isEqualTo(THE_RDB_FILE);
+      assertThat(recoverCopy()).isEqualTo("older");
 
       BaseDraft first = store.aof.require().drafts().newBase(change.offset(), 0);
       StreamOnDisk.write(first, "dataset").adopt();
