@@ -605,6 +605,33 @@
             </java>
           </configuration>
         </plugin>
+        <plugin>
+          <groupId>org.pitest</groupId>
+          <artifactId>pitest-maven</artifactId>
+          <version>1.30.2</version>
+          <dependencies>
+            <dependency>
+              <groupId>org.pitest</groupId>
+              <artifactId>pitest-junit5-plugin</artifactId>
+              <version>1.2.3</version>
+            </dependency>
+          </dependencies>
+          <configuration>
+            <jvm>${millrace.jdk}/bin/java</jvm>
+            <parseSurefireConfig>false</parseSurefireConfig>
+            <!-- PIT counts a heap that is 90 % full as a detection. The serial collector lets garbage fill it. -->
+            <argLine>${millrace.test.jvm} -XX:-UseSerialGC -XX:+UseG1GC -Xmx4g -Dmillrace.build.directory=${millrace.build.directory} -Dmillrace.defaultSeeds=${millrace.defaultSeeds}</argLine>
+            <excludedGroups>${millrace.mutants.excludedTags}</excludedGroups>
+            <!-- Slow tests of other subjects. -->
+            <excludedTestClasses>*ArchitectureTest,*.NetworkServerTest*,*.engine.net.transport.*,*.engine.command.*,*.engine.snapshot.*,*.engine.tls.*,*.engine.config.*,*.engine.acl.*,*.engine.glob.*</excludedTestClasses>
+            <features>+CLASSLIMIT(limit[${millrace.mutantsPerClass}])</features>
+            <failWhenNoMutations>false</failWhenNoMutations>
+            <!-- PIT counts a timeout as a detection, so a test that is merely slow in a new JVM must not reach it. -->
+            <timeoutConstant>45000</timeoutConstant>
+            <timeoutFactor>3</timeoutFactor>
+            <outputFormats>HTML,XML</outputFormats>
+          </configuration>
+        </plugin>
       </plugins>
     </pluginManagement>
   </build>
@@ -724,29 +751,6 @@
           <plugin>
             <groupId>org.pitest</groupId>
             <artifactId>pitest-maven</artifactId>
-            <version>1.30.2</version>
-            <dependencies>
-              <dependency>
-                <groupId>org.pitest</groupId>
-                <artifactId>pitest-junit5-plugin</artifactId>
-                <version>1.2.3</version>
-              </dependency>
-            </dependencies>
-            <configuration>
-              <jvm>${millrace.jdk}/bin/java</jvm>
-              <parseSurefireConfig>false</parseSurefireConfig>
-              <!-- PIT also counts a heap that is 90 % full as a detection, even if it holds only garbage. -->
-              <argLine>${millrace.test.jvm} -Xmx4g -Dmillrace.build.directory=${millrace.build.directory} -Dmillrace.defaultSeeds=${millrace.defaultSeeds}</argLine>
-              <excludedGroups>${millrace.mutants.excludedTags}</excludedGroups>
-              <!-- Slow tests of other subjects. -->
-              <excludedTestClasses>*ArchitectureTest,*.NetworkServerTest*,*.engine.net.transport.*,*.engine.command.*,*.engine.snapshot.*,*.engine.tls.*,*.engine.config.*,*.engine.acl.*,*.engine.glob.*</excludedTestClasses>
-              <features>+CLASSLIMIT(limit[${millrace.mutantsPerClass}])</features>
-              <failWhenNoMutations>false</failWhenNoMutations>
-              <!-- PIT counts a timeout as a detection, so a test that is merely slow in a new JVM must not reach it. -->
-              <timeoutConstant>45000</timeoutConstant>
-              <timeoutFactor>3</timeoutFactor>
-              <outputFormats>HTML,XML</outputFormats>
-            </configuration>
             <executions>
               <execution>
                 <!-- In an earlier phase, PIT would take the server's tests for those of each plugin. -->

@@ -78,4 +78,58 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- PIT on the classes of lower modules that keep state between calls, against the tests of whole servers: see TESTING.md. -->
+      <id>kept-state</id>
+      <properties>
+        <targetClasses>*.Rewrites,*.ReplicaLinks,*.Feeder,*.AbsentReplicas,*.InheritedReplicas,*.ReplicaClaims,*.ReplicaSender,*.ReplicaRole,*.StreamOwnership,*.ReplyGate,*.aof.transfer.*Transfer,*.TransferScheduler,*.WaitingTransfers,*.TurnQueue</targetClasses>
+        <targetTests>*.engine.integration.*Test,*.engine.persistence.*Test,*.engine.pipeline.*Test,*.engine.following.*Test,*.engine.replication.*Test,*.engine.server.*Test,*.aof.transfer.*Test,*.PsyncAofTest,*.ServerSimulationTest$DefaultSeeds</targetTests>
+        <millrace.mutantsPerClass>10</millrace.mutantsPerClass>
+        <millrace.mutants.excludedTags>long,server&amp;!simulated</millrace.mutants.excludedTags>
+        <millrace.defaultSeeds>10</millrace.defaultSeeds>
+      </properties>
+      <!-- PIT mutates only direct dependencies. -->
+      <dependencies>
+        <dependency>
+          <groupId>dev.millrace</groupId>
+          <artifactId>millrace-aof-replication</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>dev.millrace</groupId>
+          <artifactId>millrace-executor</artifactId>
+        </dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.pitest</groupId>
+            <artifactId>pitest-maven</artifactId>
+            <configuration>
+              <crossModule>true</crossModule>
+              <!-- Removed calls and removed assignments. -->
+              <mutators>VOID_METHOD_CALLS,EXPERIMENTAL_MEMBER_VARIABLE</mutators>
+              <excludedMethods>&lt;init&gt;</excludedMethods>
+              <additionalClasspathElements>
+                <element>${maven.multiModuleProjectDirectory}/aof-replication/target/test-classes</element>
+                <element>${maven.multiModuleProjectDirectory}/engine/executor/target/test-classes</element>
+                <element>${maven.multiModuleProjectDirectory}/engine/replication/target/test-classes</element>
+              </additionalClasspathElements>
+              <!-- -DskipTests is meant for Surefire. -->
+              <skipTests>false</skipTests>
+            </configuration>
+            <executions>
+              <execution>
+                <phase>test</phase>
+                <goals>
+                  <goal>mutationCoverage</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

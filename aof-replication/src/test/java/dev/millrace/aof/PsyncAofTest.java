@@ -8,11 +8,9 @@ import dev.millrace.aof.resync.ResyncRequest;
 import dev.millrace.aof.resync.ResyncSources;
 import dev.millrace.aof.retention.Pin;
 import dev.millrace.aof.retention.RetentionLimit;
-import dev.millrace.aof.transfer.LinkCompression;
 import dev.millrace.aof.transfer.ReplicaSocket;
 import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.aof.transfer.Transfer;
-import dev.millrace.aof.transfer.TransferTarget;
 import dev.millrace.aof.transfer.TransferThreads;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.BacklogReader;
@@ -32,7 +30,6 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -76,7 +73,7 @@ class PsyncAofTest {
       assertThat(decision.outcome()).isEqualTo(ResyncDecision.Outcome.FROM_LOG);
 
       Pin pin = Objects.requireNonNull(log.pinForReader(offset));
-      Link link = new Link();
+      StubTarget link = new StubTarget();
       Socket socket = new Socket(listener.accept());
       socket.channel.configureBlocking(false);
       threads.start(
@@ -151,70 +148,6 @@ class PsyncAofTest {
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
-    }
-  }
-
-  /** A replica that may have the whole stream. */
-  private static final class Link implements TransferTarget {
-    final CompletableFuture<BacklogReader> successor = new CompletableFuture<>();
-
-    @Override
-    public void caughtUp(BacklogReader reader) {
-      successor.complete(reader);
-    }
-
-    @Override
-    public void fail(String reason) {
-      failByDefect(new AssertionError(reason));
-    }
-
-    @Override
-    public void failByDefect(Throwable defect) {
-      successor.completeExceptionally(defect);
-    }
-
-    @Override
-    public long sendLimit() {
-      return Long.MAX_VALUE;
-    }
-
-    @Override
-    public @Nullable LinkCompression compression() {
-      return null;
-    }
-
-    @Override
-    public boolean hasAcknowledged() {
-      return false;
-    }
-
-    @Override
-    public boolean isCurrentLog(SegmentedLog log) {
-      return true;
-    }
-
-    @Override
-    public void progressed(long offset) {}
-
-    @Override
-    public void baseBegins() {}
-
-    @Override
-    public void baseEnded(boolean isComplete) {}
-
-    @Override
-    public boolean hasPriority() {
-      return false;
-    }
-
-    @Override
-    public long bytesReceived() {
-      return 0;
-    }
-
-    @Override
-    public boolean isClosed() {
-      return false;
     }
   }
 }

@@ -43,6 +43,7 @@ class TransferSchedulerTest {
   private static final class Probe implements TurnTaker {
     final BlockingQueue<Integer> niceValues = new LinkedBlockingQueue<>();
     final Semaphore turns = new Semaphore(0);
+    final CompletableFuture<String> cancellation = new CompletableFuture<>();
     volatile boolean hasPriority;
 
     @Override
@@ -58,7 +59,21 @@ class TransferSchedulerTest {
     }
 
     @Override
-    public void cancel(String reason) {}
+    public void cancel(String reason) {
+      cancellation.complete(reason);
+    }
+  }
+
+  private static Environment refusing(String thread) {
+    return new SystemEnvironment() {
+      @Override
+      public Thread newThread(String name, long stackBytes, Runnable task) {
+        if (name.equals(thread)) {
+          throw new OutOfMemoryError("pids.max");
+        }
+        return super.newThread(name, stackBytes, task);
+      }
+    };
   }
 
   private static int niceOfThisThread() {
@@ -90,26 +105,58 @@ class TransferSchedulerTest {
     }
   }
 
+  @Test
+  void closingShouldCancelATransferThatWaits() {
+    AlwaysWaiting transfer = new AlwaysWaiting(new CompletableFuture<>());
+    try (TransferScheduler scheduler = new TransferScheduler(Environment.SYSTEM)) {
+      scheduler.start(transfer);
+    }
+
+    assertThat(transfer.cancellation())
+        .succeedsWithin(Duration.ofSeconds(30))
+        .isEqualTo("the server is shutting down");
+  }
+
+  @Test
+  void aTransferThatStartsAfterTheCloseShouldBeCancelledWithoutAThread() {
+    TransferScheduler scheduler = new TransferScheduler(refusing("transfer-1"));
+    scheduler.close();
+    AlwaysWaiting transfer = new AlwaysWaiting(new CompletableFuture<>());
+
+    scheduler.start(transfer);
+
+    assertThat(transfer.cancellation()).isCompletedWithValue("the server is shutting down");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"transfer-1", "transfer-wait"})
   void aThreadThatCannotStartShouldOnlyCancelItsTransfer(String refused) {
-    Environment atThreadLimit =
-        new SystemEnvironment() {
-          @Override
-          public Thread newThread(String name, long stackBytes, Runnable task) {
-            if (name.equals(refused)) {
-              throw new OutOfMemoryError("pids.max");
-            }
-            return super.newThread(name, stackBytes, task);
-          }
-        };
-    try (TransferScheduler scheduler = new TransferScheduler(atThreadLimit)) {
+    try (TransferScheduler scheduler = new TransferScheduler(refusing(refused))) {
       AlwaysWaiting transfer = new AlwaysWaiting(new CompletableFuture<>());
 
       scheduler.start(transfer);
 
       assertThat(transfer.cancellation())
           .succeedsWithin(Duration.ofSeconds(30))
+          .isEqualTo("cannot start a thread: pids.max");
+      await().until(() -> scheduler.count() == 0);
+    }
+  }
+
+  @Test
+  @Timeout(30)
+  void aTransferThatGainsPriorityShouldBeCancelledIfItsNewThreadCannotStart()
+      throws InterruptedException {
+    try (TransferScheduler scheduler = new TransferScheduler(refusing("transfer-2"))) {
+      Probe transfer = new Probe();
+      scheduler.start(transfer);
+      transfer.niceValues.take();
+
+      transfer.hasPriority = true;
+      transfer.turns.release();
+
+      assertThat(transfer.cancellation)
+          .succeedsWithin(Duration.ofSeconds(20))
           .isEqualTo("cannot start a thread: pids.max");
       await().until(() -> scheduler.count() == 0);
     }

@@ -37,10 +37,10 @@ public final class ReplyGate {
   }
 
   private static final class Held {
-    long offset;
+    long offset = Long.MIN_VALUE;
     long ownWrite;
     boolean awaitsAof;
-    long ticket;
+    long ticket = Reads.NO_TICKET;
     long bytes;
     @Nullable Client client;
     @Nullable ReplyBuffer first;
@@ -108,13 +108,7 @@ public final class ReplyGate {
     // If this method added the queue's last entry for the same client, reuse that entry. Otherwise
     // a script that runs FLUSHALL in a loop would grow the queue without limit (law L7).
     if (entry == null || entry.isPending == null || !client.equals(entry.client)) {
-      entry = spare.isEmpty() ? new Held() : spare.pop();
-      entry.offset = Long.MIN_VALUE;
-      entry.ownWrite = 0;
-      entry.awaitsAof = false;
-      entry.ticket = Reads.NO_TICKET;
-      entry.bytes = 0;
-      entry.closeAfter = false;
+      entry = new Held();
       entry.client = client;
       client.repliesHeld(client.repliesHeld() + 1);
       held.add(entry);
@@ -267,11 +261,13 @@ public final class ReplyGate {
   private void recycle(Held entry) {
     Client client = clientOf(entry);
     client.repliesHeld(client.repliesHeld() - 1);
-    entry.client = null;
-    entry.first = null;
-    entry.completes = null;
-    entry.isPending = null;
-    spare.push(entry);
+    // Barriers are rare, so they are allocated and never reused.
+    if (entry.isPending == null) {
+      entry.client = null;
+      entry.first = null;
+      entry.completes = null;
+      spare.push(entry);
+    }
   }
 
   private static Client clientOf(Held entry) {

@@ -120,7 +120,6 @@ final class ReplicaRole implements Role {
     endLink();
     settings.replicaof.value(master);
     stream.becomeReplica();
-    queue.restart();
 
     linkDuringLoad = null;
     link.set(started);

@@ -3,6 +3,7 @@ package dev.millrace.engine.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.aof.retention.Claim;
+import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.config.ReplicaOf;
@@ -78,6 +79,44 @@ class ReplicasTest {
     assertThat(absent()).containsExactly("a:1@10");
     sendsPsync("a", 1, null, -1);
     assertThat(absent()).isEmpty();
+  }
+
+  @Test
+  void aNodeThatHasLeftItsGroupShouldNotBeInheritedAtAPromotion() {
+    syncs("a", 1, 10);
+    syncs("b", 1, 10);
+    String list = replicas.listForMaster(new ReplicaOf("master", 1), ID, nowMillis);
+    Replicas successor = new Replicas();
+    successor.inherited().learn(list, "master", nowMillis);
+
+    successor.forgetNode("a:1", nowMillis);
+    successor.inherited().takeOver(ReplicationHistory.startingWith(ID), 10, nowMillis);
+
+    assertThat(successor.absent().all())
+        .map(each -> each.address().text())
+        .containsExactly("master:1", "b:1");
+  }
+
+  @Test
+  void theAofShouldBeKeptFromWhereAnAbsentReplicaIsWithAnotherServer() {
+    disconnects(syncs("a", 1, 10));
+    AbsentReplica elsewhere = replicas.absent().all().getFirst().withOffset(70);
+
+    replicas.absent().followsAnother(elsewhere, 100, nowMillis);
+
+    assertThat(claims()).containsExactly(new Claim(70, 100));
+  }
+
+  @Test
+  void aFormerMasterShouldKeepNothingForAReplicaThatItsNewMasterDoesNotList() {
+    replicas.inherited().takeOver(ReplicationHistory.startingWith(ID), 0, nowMillis);
+    disconnects(syncs("a", 1, 10));
+
+    replicas.linked(nowMillis);
+    replicas.inherited().learn(null, "master", nowMillis);
+
+    assertThat(claims()).isEmpty();
+    assertThat(replicas.inherited().claims(nowMillis, 1000)).isEmpty();
   }
 
   @Test

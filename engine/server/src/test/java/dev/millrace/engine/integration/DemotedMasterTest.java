@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what a master sends to its replicas when it becomes a replica itself. */
 @Tag("slow")
@@ -25,17 +26,26 @@ class DemotedMasterTest {
     SimulatedServer replica =
         SimulatedServer.start("repl-rdb-channel no", "repl-compression " + compression);
     master.routeTo(replica).delay(Duration.ofMillis(50));
-    master.client().text("SET", "order", "open");
-    replica.client().text("REPLICAOF", master.host.address(), master.port());
-    while (!master.client().text("INFO", "replication").contains("state=online")) {
-      sleepMillis(1);
-    }
 
-    master.client().text("SET", "order", "paid");
-    demote(master);
+    demoteAfterTheBase(master, replica);
 
     eventually(() -> "paid".equals(replica.client().text("GET", "order")));
     eventually(() -> master.infoNumber("replication", "connected_slaves") == 0);
+  }
+
+  /** The master looks for overdue replicas once a second, so one of the two runs meets that. */
+  @ParameterizedTest
+  @Simulated
+  @ValueSource(ints = {0, 500})
+  void aDistantReplicaShouldHaveASecondToGetTheLastWrite(int phaseMillis) {
+    SimulatedServer master = SimulatedServer.start("repl-compression yes");
+    SimulatedServer replica = SimulatedServer.start("repl-rdb-channel no", "repl-compression yes");
+    master.routeTo(replica).delay(Duration.ofMillis(350));
+    sleepMillis(phaseMillis);
+
+    demoteAfterTheBase(master, replica);
+
+    eventually(() -> "paid".equals(replica.client().text("GET", "order")));
   }
 
   @Test
@@ -51,6 +61,16 @@ class DemotedMasterTest {
 
     sleepMillis(3000);
     assertThat(master.infoNumber("replication", "connected_slaves")).isZero();
+  }
+
+  private static void demoteAfterTheBase(SimulatedServer master, SimulatedServer replica) {
+    master.client().text("SET", "order", "open");
+    replica.client().text("REPLICAOF", master.host.address(), master.port());
+    while (!master.client().text("INFO", "replication").contains("state=online")) {
+      sleepMillis(1);
+    }
+    master.client().text("SET", "order", "paid");
+    demote(master);
   }
 
   /** The new master never answers, so that the replica cannot resync. */

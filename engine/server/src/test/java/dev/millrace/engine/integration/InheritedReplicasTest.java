@@ -217,6 +217,22 @@ class InheritedReplicasTest {
         .containsOnlyKeys(outage.away.address(), outage.master.address(), second.address());
   }
 
+  @Test
+  @Simulated
+  void aReplicaShouldNotMissItsOwnReplicaOnceThatFollowsTheMaster() {
+    SimulatedServer middle = node();
+    SimulatedServer master = new Outage(node(), middle).master;
+    SimulatedServer last = node();
+    last.follow(middle);
+    sleepMillis(2000);
+    last.stop();
+    eventually(() -> absent(middle).containsKey(last.address()));
+
+    last.restart(master.replicaOf());
+
+    eventually(() -> absent(middle).isEmpty());
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"+info", "+replconf|position", ""})
   @Simulated

@@ -24,6 +24,7 @@ import java.lang.reflect.Field;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.Arrays;
+import java.util.List;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +55,12 @@ public final class Insight {
   /** Selects the current database of a dataset created by {@link #newDataset}. */
   public static void select(OwnDataset dataset, int database) {
     get(dataset, "past", PastDataset.class).dataset().queryClient.select(database);
+  }
+
+  /** Registers a listener beside those that set the OOM score and begin a warm-up. */
+  @SuppressWarnings("unchecked")
+  public void onRoleChange(Runnable listener) {
+    get(server, "roleWatchers", List.class).add(listener);
   }
 
   public Core core() {

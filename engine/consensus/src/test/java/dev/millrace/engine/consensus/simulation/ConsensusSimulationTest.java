@@ -228,9 +228,11 @@ class ConsensusSimulationTest {
           sites.nodes.forEach(Service::kill);
           sites.awaitWhole();
           sites.awaitCount(3);
+          assertThat(sites.leader().call("INFO").toString()).contains("absent_replicas:1");
           assertThat(sites.followers().getFirst().call(forget)).isEqualTo(new Reply.Status("OK"));
           sites.awaitCount(2);
           assertThat(sites.leader().call(forget).toString()).contains("No such node");
+          assertThat(sites.leader().call("INFO").toString()).contains("absent_replicas:0");
         });
   }
 }
