@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** However a transfer ends, it tells its receiver, and leaves no pin and no open file. */
+/** However a transfer ends, it notifies its receiver, and leaves no pin and no open file. */
 class TransferEndsTest {
   private final TestStream stream = new TestStream(1);
   private final LogFixture fixture;

@@ -106,7 +106,7 @@ class TransferSchedulerTest {
   }
 
   @Test
-  void closingShouldCancelATransferThatWaits() {
+  void closingShouldCancelATransferThatWouldNeverEnd() {
     AlwaysWaiting transfer = new AlwaysWaiting(new CompletableFuture<>());
     try (TransferScheduler scheduler = new TransferScheduler(Environment.SYSTEM)) {
       scheduler.start(transfer);

@@ -33,7 +33,7 @@ class DemotedMasterTest {
     eventually(() -> master.infoNumber("replication", "connected_slaves") == 0);
   }
 
-  /** The master looks for overdue replicas once a second, so one of the two runs meets that. */
+  /** The master checks for overdue replicas once a second, so one of the two runs meets that. */
   @ParameterizedTest
   @Simulated
   @ValueSource(ints = {0, 500})

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
+import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -83,7 +84,7 @@ class FeedingTest {
   void aRestoreThatWaitsForTheAofShouldEndTheBatch() {
     SimulatedServer server = SimulatedServer.start();
     server.client().text("SET", "k", "v");
-    Object payload = server.client().call("DUMP", "k");
+    Object payload = Objects.requireNonNull(server.client().call("DUMP", "k"));
 
     double millis =
         millisPerRound(

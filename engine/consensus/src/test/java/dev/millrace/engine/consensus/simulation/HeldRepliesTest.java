@@ -59,7 +59,7 @@ class HeldRepliesTest {
   }
 
   @Test
-  void aLeaderThatLosesItsLeaseShouldEndEachWaitingConnectionWithOneError() {
+  void aLeaderThatLosesItsLeaseShouldEndAWaitingPipelineWithOneError() {
     World.run(
         1,
         world -> {
