@@ -108,6 +108,7 @@ class SlowFsyncTest {
   }
 
   @Test
+  @Tag("slow")
   void shouldFsyncALongWriteInPiecesButReportItDurableOnlyAsAWhole() throws Exception {
     control(new JournalControl.Configure(LogFixture.OPTIONS.withFsync(FsyncPolicy.ALWAYS)));
     List<Long> writtenAtFsyncs = new ArrayList<>();

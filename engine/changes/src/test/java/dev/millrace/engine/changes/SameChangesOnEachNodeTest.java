@@ -9,11 +9,13 @@ import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.RespClient;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests that a change has the same ID and time on each node, whatever that node has been through.
  */
+@Tag("slow")
 class SameChangesOnEachNodeTest {
   private static SimulatedServer node() {
     return SimulatedServer.start(
