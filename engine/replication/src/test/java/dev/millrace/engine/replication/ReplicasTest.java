@@ -120,6 +120,31 @@ class ReplicasTest {
   }
 
   @Test
+  void aFormerMasterShouldKeepTheAofForItsAbsentReplicaUntilItsNewMasterSendsAList() {
+    replicas.inherited().takeOver(ReplicationHistory.startingWith(ID), 0, nowMillis);
+    disconnects(syncs("a", 1, 10));
+
+    replicas.linked(nowMillis);
+    replicas.linked(nowMillis);
+
+    assertThat(replicas.inherited().claims(nowMillis, 1000)).containsExactly(new Claim(10, 100));
+  }
+
+  @Test
+  void theGraceOfAMastersConnectedReplicaShouldCountFromTheLatestListOrStart() {
+    syncs("a", 1, 10);
+    InheritedReplicas inherited = new Replicas().inherited();
+    nowMillis = 1_000_000;
+
+    inherited.learn(replicas.listForMaster(new ReplicaOf("m", 1), ID, nowMillis), "m", nowMillis);
+
+    assertThat(inherited.claims(nowMillis + 60_000, 60_000)).hasSize(1);
+    assertThat(inherited.claims(nowMillis + 70_000, 60_000)).isEmpty();
+    inherited.restore(new ReplicasFile.Content(false, List.of(), inherited.all()), 100, 2_000_000);
+    assertThat(inherited.claims(2_060_000, 60_000)).hasSize(1);
+  }
+
+  @Test
   void onlySyncedReplicasWithAListeningPortShouldBeListedAsAbsent() {
     disconnects(syncs("a", 1, 10));
     disconnects(resumes("tool", 0, 10));

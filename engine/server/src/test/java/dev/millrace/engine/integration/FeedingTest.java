@@ -126,4 +126,18 @@ class FeedingTest {
     assertThat(replica.client().text("GET", "k")).isEqualTo("v");
     master.disk.device().repair();
   }
+
+  @Test
+  @Simulated
+  void l3_aStalledReplicaWhoseSegmentAFullVolumeDeletesShouldBeDisconnected() {
+    SimulatedServer master =
+        SimulatedServer.startWithDisk(16 << 20, "aof-segment-size 1mb", "repl-backlog-size 64kb");
+    master.routeTo(replicaOf(master)).stall();
+
+    Outage.write(master, 24_000);
+    Outage.rewrite(master);
+
+    assertThat(master.log()).containsPattern("Disconnecting replica .*lack of free space");
+    assertThat(master.infoNumber("replication", "connected_slaves")).isZero();
+  }
 }

@@ -74,4 +74,21 @@ class GraceAfterRestartTest {
     sleepMillis(GRACE_MILLIS);
     assertThat(master.logDirectory().resolve(base)).doesNotExist();
   }
+
+  @Test
+  @Simulated
+  void aBaseThatItsReplicaHasLoadedShouldGetNoGrace() {
+    SimulatedServer master = masterWithKeys("aof-retention-size 100kb");
+    write(master, 100);
+    rewrite(master);
+    String base = "base-" + master.offset() + ".rdb";
+    node().follow(master);
+
+    for (int i = 0; i < 3; i++) {
+      write(master, 10);
+      rewrite(master);
+    }
+
+    assertThat(master.logDirectory().resolve(base)).doesNotExist();
+  }
 }

@@ -9,6 +9,8 @@ import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.RespClient;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests when a master ends the two connections of a full sync, whose replica is scripted. */
 @Tag("slow")
@@ -84,9 +86,10 @@ class RdbConnectionTest {
     assertThat(replicas(master)).isZero();
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(strings = {"NO ONE", "10.0.9.9 6379"})
   @Simulated
-  void l5_aPromotionShouldEndTheTransferOfABaseUnderTheFormerId() {
+  void l5_aPromotionOrANewMasterShouldEndTheTransferOfABase(String next) {
     SimulatedServer middle = SimulatedServer.start("rdbcompression no");
     middle.follow(server());
     RespClient tool = middle.connect();
@@ -95,9 +98,21 @@ class RdbConnectionTest {
     sleepMillis(1000);
     assertThat(middle.client().text("CLIENT", "LIST")).contains("cmd=psync");
 
-    middle.client().text("REPLICAOF", "NO", "ONE");
+    middle.client().text((Object[]) ("REPLICAOF " + next).split(" ", -1));
 
     sleepMillis(1000);
     assertThat(middle.client().text("CLIENT", "LIST")).doesNotContain("cmd=psync");
+  }
+
+  @Test
+  @Simulated
+  void aDemotionShouldEndAFullSyncThatHasNotBegun() {
+    SimulatedServer master = server();
+    Offered.by(master);
+
+    master.beginToFollow("10.0.9.9");
+
+    sleepMillis(100);
+    assertThat(replicas(master)).isZero();
   }
 }

@@ -1,6 +1,7 @@
 package dev.millrace.engine.integration;
 
 import static dev.millrace.engine.integration.Outage.failOver;
+import static dev.millrace.engine.integration.Outage.field;
 import static dev.millrace.engine.integration.Outage.node;
 import static dev.millrace.engine.integration.Outage.write;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
@@ -9,9 +10,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
+import dev.millrace.engine.testing.RespClient;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a server keeps nothing of its former role. */
 @Tag("slow")
@@ -93,5 +97,86 @@ class RoleChangesTest {
     assertThat(changes).hasValue(1);
     server.client().text("REPLICAOF", "NO", "ONE");
     assertThat(changes).hasValue(2);
+  }
+
+  @Test
+  @Simulated
+  void aDelayedReplicaShouldRefuseAPromotionThatWouldDropItsWaitingWrites() {
+    SimulatedServer master = node();
+    SimulatedServer delayed = node("repl-apply-delay 3600");
+    write(master, 10);
+    delayed.follow(master);
+    write(master, 10);
+    eventually(() -> delayed.infoNumber("replication", "log_written_offset") >= master.offset());
+
+    assertThat(delayed.client().wire("REPLICAOF", "NO", "ONE")).contains("APPLY CATCHUP");
+
+    assertThat(field(delayed, "role")).isEqualTo("slave");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @Simulated
+  void l5_theReplicasOfAPromotedServerShouldLearnItsNewIdAtOnce(boolean hasLocalWrite) {
+    SimulatedServer middle = node("replica-read-only no");
+    middle.follow(node());
+    SimulatedServer last = node();
+    last.follow(middle);
+    if (hasLocalWrite) {
+      middle.client().text("SET", "local", "v");
+    }
+
+    middle.client().text("REPLICAOF", "NO", "ONE");
+    sleepMillis(5000);
+
+    assertThat(field(last, "master_replid")).isEqualTo(field(middle, "master_replid"));
+    assertThat(last.digest()).isEqualTo(middle.digest());
+  }
+
+  @Test
+  @Simulated
+  void aPromotedServerShouldNameTheDatabaseOfItsFirstWrite() {
+    SimulatedServer master = node();
+    SimulatedServer replica = node();
+    replica.follow(master);
+    write(master, 10);
+    replica.awaitOffset(master);
+    replica.client().text("REPLICAOF", "NO", "ONE");
+    RespClient follower = replica.connect();
+    follower.text("PSYNC", field(master, "master_replid"), master.offset() + 1);
+
+    replica.client().text("SET", "k", "v");
+
+    assertThat(follower.readWire()).contains("SELECT");
+  }
+
+  @Test
+  @Simulated
+  void aDemotionShouldEndTheWaitOfABlockedClient() {
+    SimulatedServer server = node();
+    RespClient blocked = server.connect();
+    blocked.send("BLPOP", "queue", 0);
+    sleepMillis(10);
+
+    server.beginToFollow(NOWHERE);
+
+    assertThat(blocked.readWire()).startsWith("-UNBLOCKED");
+  }
+
+  @Test
+  @Simulated
+  void l5_aReplicaThatSkippedItsFullSyncShouldRememberThatAfterARestart() {
+    SimulatedServer master = node();
+    write(master, 10);
+    SimulatedServer cache = node("repl-sync-less yes");
+    cache.follow(master);
+    cache.stop();
+    cache.restart(master.replicaOf());
+    cache.awaitLink();
+
+    cache.client().text("CONFIG", "SET", "repl-sync-less", "no");
+    cache.client().text("CLIENT", "KILL", "TYPE", "master");
+
+    eventually(() -> cache.digest().equals(master.digest()));
   }
 }

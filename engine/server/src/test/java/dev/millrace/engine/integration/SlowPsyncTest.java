@@ -154,4 +154,18 @@ class SlowPsyncTest {
     assertThat(first.hasInput()).isFalse();
     assertThat(read(first, "+CONTINUE".length())).isEqualTo("+CONTINUE");
   }
+
+  @Test
+  @Simulated
+  void aDemotionShouldEndAPsyncThatIsBeingLookedUp() {
+    ColdMaster master = ColdMaster.start();
+    master.psync(master.offset);
+    sleepMillis(100);
+    assertThat(master.server.client().text("CLIENT", "LIST")).contains("cmd=psync");
+
+    master.server.beginToFollow("10.0.9.9");
+    sleepMillis(100);
+
+    assertThat(master.server.client().text("CLIENT", "LIST")).doesNotContain("cmd=psync");
+  }
 }

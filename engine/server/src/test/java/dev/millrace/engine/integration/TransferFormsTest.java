@@ -20,6 +20,8 @@ import java.util.HexFormat;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests transfers that compress, convert or verify what they send. */
 @Tag("slow")
@@ -147,5 +149,27 @@ class TransferFormsTest {
 
     assertThat(master.log()).containsPattern("Cannot send an older segment .*lack of free space");
     assertThat(master.infoNumber("clients", "blocked_clients")).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"NO ONE", "10.0.9.9 6379"})
+  @Simulated
+  void aPromotionOrANewMasterShouldEndAFetch(String next) {
+    SimulatedServer master = SimulatedServer.start();
+    SimulatedServer middle = SimulatedServer.start();
+    middle.follow(master);
+    write(master, MB);
+    middle.awaitOffset(master);
+    sleepMillis(1000);
+    middle
+        .connect()
+        .send("PSYNC", field(middle, "master_replid"), middle.offset() - 1000, "SEGMENT");
+    sleepMillis(1000);
+    assertThat(middle.infoNumber("clients", "blocked_clients")).isOne();
+
+    middle.client().text((Object[]) ("REPLICAOF " + next).split(" ", -1));
+    sleepMillis(1000);
+
+    assertThat(middle.infoNumber("clients", "blocked_clients")).isZero();
   }
 }

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.RespClient;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 class ReplyGateTest {
@@ -81,5 +83,75 @@ class ReplyGateTest {
       master.disk.device().repair();
       assertThat(master.client().readWire()).isEqualTo("+OK\r\n");
     }
+  }
+
+  @Simulated
+  @Test
+  void aClientWhoseReplyWasHeldShouldNotWaitForTheFsyncWithALaterPing() {
+    SimulatedServer server = SimulatedServer.start("appendfsync always");
+    server.client().call("SET", "k", "v");
+    server.disk.device().delayFsyncs(Duration.ofMillis(100));
+    server.connect().send("SET", "other", "v");
+    sleepMillis(10);
+
+    server.client().send("PING");
+    sleepMillis(10);
+
+    assertThat(server.client().hasInput()).isTrue();
+  }
+
+  @Simulated
+  @Test
+  void aClientThatHasRestoredAKeyShouldNotWaitForTheAofWithALaterWrite() {
+    SimulatedServer server = SimulatedServer.start();
+    server.client().call("SET", "k", "v");
+    Object payload = Objects.requireNonNull(server.client().call("DUMP", "k"));
+    server.client().call("RESTORE", "copy", 0, payload);
+    server.disk.device().hangAfter(0);
+
+    server.client().send("SET", "k", "later");
+    sleepMillis(10);
+
+    assertThat(server.client().hasInput()).isTrue();
+    server.disk.device().repair();
+  }
+
+  @Simulated
+  @Test
+  void l7_aHeldReplyShouldCountAsOutput() {
+    SimulatedServer server = SimulatedServer.start("appendfsync always");
+    RespClient writer = server.connect();
+    String id = writer.text("CLIENT", "ID");
+    server.disk.device().delayFsyncs(Duration.ofMillis(100));
+
+    writer.send("SET", "k", "v");
+    sleepMillis(10);
+
+    assertThat(server.client().text("CLIENT", "LIST", "ID", id)).containsPattern(" omem=[1-9]");
+  }
+
+  @Simulated
+  @Test
+  void withoutAnAofAFlushShouldWaitForItsSave() {
+    SimulatedServer server = SimulatedServer.start("appendonly no", "save 900 1");
+    server.client().call("SET", "k", "v");
+    server.disk.device().delayFsyncs(Duration.ofMillis(100));
+
+    server.client().send("FLUSHALL");
+    sleepMillis(50);
+
+    assertThat(server.client().hasInput()).isFalse();
+    assertThat(server.client().readWire()).isEqualTo("+OK\r\n");
+  }
+
+  @Simulated
+  @Test
+  void aQuitBehindAHeldReplyShouldCloseTheConnection() {
+    RespClient client = SimulatedServer.start("appendfsync always").connect();
+
+    client.sendRaw("SET k v\r\nQUIT\r\n".getBytes(StandardCharsets.US_ASCII));
+
+    assertThat(client.readWire() + client.readWire()).isEqualTo("+OK\r\n+OK\r\n");
+    assertThat(client.isAtEnd()).isTrue();
   }
 }
