@@ -2,6 +2,7 @@ package dev.millrace.aof;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.aof.files.ChannelDescriptor;
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncPolicy;
 import dev.millrace.aof.resync.ResyncRequest;
@@ -119,11 +120,7 @@ class PsyncAofTest {
 
     @Override
     public int descriptor() {
-      try {
-        return (int) Class.forName("sun.nio.ch.SelChImpl").getMethod("getFDVal").invoke(channel);
-      } catch (ReflectiveOperationException e) {
-        throw new LinkageError(String.valueOf(e.getMessage()), e);
-      }
+      return ChannelDescriptor.of(channel);
     }
 
     @Override

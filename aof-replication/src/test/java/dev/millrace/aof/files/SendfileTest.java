@@ -62,14 +62,6 @@ class SendfileTest {
     receiver.close();
   }
 
-  private static int descriptorOf(SocketChannel channel) {
-    try {
-      return (int) Class.forName("sun.nio.ch.SelChImpl").getMethod("getFDVal").invoke(channel);
-    } catch (ReflectiveOperationException e) {
-      throw new LinkageError(String.valueOf(e.getMessage()), e);
-    }
-  }
-
   private CompletableFuture<byte[]> receive(int bytes) {
     return CompletableFuture.supplyAsync(() -> {
       ByteBuffer all = ByteBuffer.allocate(bytes);
@@ -97,7 +89,7 @@ class SendfileTest {
 
   @Test
   void shouldSendEveryByteThroughAFullSocket() throws IOException {
-    int socket = descriptorOf(sender);
+    int socket = ChannelDescriptor.of(sender);
     CompletableFuture<byte[]> received = receive(BYTES - 100);
     long sent = sendAll(socket, file.descriptor(), 100, BYTES - 100);
     assertThat(sent).isEqualTo(BYTES - 100);
@@ -112,10 +104,11 @@ class SendfileTest {
     int descriptor = Descriptors.openToRead(procFile);
     try {
       CompletableFuture<byte[]> received = receive(expected.length - 3);
-      assertThat(sendAll(descriptorOf(sender), descriptor, 3, expected.length - 3))
+      assertThat(sendAll(ChannelDescriptor.of(sender), descriptor, 3, expected.length - 3))
           .isEqualTo(expected.length - 3);
       assertThat(received.join()).isEqualTo(Arrays.copyOfRange(expected, 3, expected.length));
-      assertThatThrownBy(() -> sendAll(descriptorOf(sender), descriptor, expected.length, 10))
+      assertThatThrownBy(
+              () -> sendAll(ChannelDescriptor.of(sender), descriptor, expected.length, 10))
           .isInstanceOf(EOFException.class);
     } finally {
       Descriptors.close(descriptor);
@@ -124,7 +117,7 @@ class SendfileTest {
 
   @Test
   void aFullSocketShouldEndTheCallAndBeWritableOnceItIsRead() throws IOException {
-    int[] sockets = {descriptorOf(receiver), descriptorOf(sender)};
+    int[] sockets = {ChannelDescriptor.of(receiver), ChannelDescriptor.of(sender)};
     int sent = 0;
     long count;
     do {
@@ -149,7 +142,7 @@ class SendfileTest {
   @Test
   void shouldFailImmediatelyWhenTheFileIsTruncated() throws IOException {
     file.truncate(1000);
-    assertThatThrownBy(() -> sendAll(descriptorOf(sender), file.descriptor(), 0, 2000))
+    assertThatThrownBy(() -> sendAll(ChannelDescriptor.of(sender), file.descriptor(), 0, 2000))
         .isInstanceOf(EOFException.class)
         .hasMessageContaining("ends at 1000");
   }
@@ -159,7 +152,7 @@ class SendfileTest {
     int descriptor = file.descriptor();
     new FileSegmentStore(directory).delete(file.name());
     CompletableFuture<byte[]> received = receive(BYTES);
-    assertThat(sendAll(descriptorOf(sender), descriptor, 0, BYTES)).isEqualTo(BYTES);
+    assertThat(sendAll(ChannelDescriptor.of(sender), descriptor, 0, BYTES)).isEqualTo(BYTES);
     assertThat(received.join()).isEqualTo(content);
   }
 
@@ -169,7 +162,7 @@ class SendfileTest {
     assertThatThrownBy(
             () -> {
               for (int i = 0; i < 100; i++) {
-                sendAll(descriptorOf(sender), file.descriptor(), 0, 100_000);
+                sendAll(ChannelDescriptor.of(sender), file.descriptor(), 0, 100_000);
               }
             })
         .isInstanceOf(IOException.class)

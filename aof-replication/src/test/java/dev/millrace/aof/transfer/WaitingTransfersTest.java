@@ -3,6 +3,7 @@ package dev.millrace.aof.transfer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.millrace.aof.files.ChannelDescriptor;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.SystemEnvironment;
 import java.io.IOException;
@@ -59,11 +60,6 @@ class WaitingTransfersTest {
     assertThat(transfer.outcome).succeedsWithin(TIMEOUT).isEqualTo("its turn");
   }
 
-  private static Wait forRoomIn(Pipe.SinkChannel pipe) throws ReflectiveOperationException {
-    return new Wait.Socket(
-        (int) Class.forName("sun.nio.ch.SelChImpl").getMethod("getFDVal").invoke(pipe));
-  }
-
   private static long eventDescriptors() throws IOException {
     try (Stream<Path> all = Files.list(Path.of("/proc/self/fdinfo"))) {
       return all.filter(WaitingTransfersTest::isEventDescriptor).count();
@@ -85,7 +81,7 @@ class WaitingTransfersTest {
         Pipe.SinkChannel sink = pipe.sink()) {
       waiting.start();
       for (int i = 0; i < 100; i++) {
-        requireTurnAfter(forRoomIn(sink));
+        requireTurnAfter(new Wait.Socket(ChannelDescriptor.of(sink)));
       }
       long open = eventDescriptors();
 

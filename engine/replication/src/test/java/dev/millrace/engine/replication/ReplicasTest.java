@@ -125,6 +125,7 @@ class ReplicasTest {
     disconnects(syncs("a", 1, 10));
 
     replicas.linked(nowMillis);
+    // The link breaks before a list arrives, and comes up again.
     replicas.linked(nowMillis);
 
     assertThat(replicas.inherited().claims(nowMillis, 1000)).containsExactly(new Claim(10, 100));

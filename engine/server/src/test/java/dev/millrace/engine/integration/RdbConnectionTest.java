@@ -1,5 +1,6 @@
 package dev.millrace.engine.integration;
 
+import static dev.millrace.engine.simulation.machine.SimulatedServer.NOWHERE;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -87,7 +88,7 @@ class RdbConnectionTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"NO ONE", "10.0.9.9 6379"})
+  @ValueSource(strings = {"NO ONE", NOWHERE + " 6379"})
   @Simulated
   void l5_aPromotionOrANewMasterShouldEndTheTransferOfABase(String next) {
     SimulatedServer middle = SimulatedServer.start("rdbcompression no");
@@ -110,7 +111,7 @@ class RdbConnectionTest {
     SimulatedServer master = server();
     Offered.by(master);
 
-    master.beginToFollow("10.0.9.9");
+    master.beginToFollow(NOWHERE);
 
     sleepMillis(100);
     assertThat(replicas(master)).isZero();

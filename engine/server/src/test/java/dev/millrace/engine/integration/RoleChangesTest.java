@@ -4,6 +4,7 @@ import static dev.millrace.engine.integration.Outage.failOver;
 import static dev.millrace.engine.integration.Outage.field;
 import static dev.millrace.engine.integration.Outage.node;
 import static dev.millrace.engine.integration.Outage.write;
+import static dev.millrace.engine.simulation.machine.SimulatedServer.NOWHERE;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -20,7 +21,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests that a server keeps nothing of its former role. */
 @Tag("slow")
 class RoleChangesTest {
-  private static final String NOWHERE = "10.0.9.9";
 
   private static long fullSyncs(SimulatedServer one, SimulatedServer other) {
     return one.infoNumber("stats", "sync_full") + other.infoNumber("stats", "sync_full");

@@ -1,5 +1,6 @@
 package dev.millrace.engine.integration;
 
+import static dev.millrace.engine.simulation.machine.SimulatedServer.NOWHERE;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -163,7 +164,7 @@ class SlowPsyncTest {
     sleepMillis(100);
     assertThat(master.server.client().text("CLIENT", "LIST")).contains("cmd=psync");
 
-    master.server.beginToFollow("10.0.9.9");
+    master.server.beginToFollow(NOWHERE);
     sleepMillis(100);
 
     assertThat(master.server.client().text("CLIENT", "LIST")).doesNotContain("cmd=psync");

@@ -2,6 +2,7 @@ package dev.millrace.engine.integration;
 
 import static dev.millrace.engine.integration.Outage.field;
 import static dev.millrace.engine.integration.Outage.rewrite;
+import static dev.millrace.engine.simulation.machine.SimulatedServer.NOWHERE;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -152,7 +153,7 @@ class TransferFormsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"NO ONE", "10.0.9.9 6379"})
+  @ValueSource(strings = {"NO ONE", NOWHERE + " 6379"})
   @Simulated
   void aPromotionOrANewMasterShouldEndAFetch(String next) {
     SimulatedServer master = SimulatedServer.start();

@@ -1,5 +1,6 @@
 package dev.millrace.engine.integration;
 
+import static dev.millrace.engine.simulation.machine.SimulatedServer.NOWHERE;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -24,7 +25,6 @@ class TransferOrderTest {
   private static final int KB = 1 << 10;
   private static final int MB = 1 << 20;
   private static final String VALUE = "v".repeat(32 * KB);
-  private static final String NOWHERE = "10.0.9.9";
 
   /** A master, an in-sync replica, and a site that has been away for longer than 10 s. */
   private static final class Sites {

@@ -16,65 +16,64 @@ import org.junit.jupiter.api.Test;
 /** Tests replies and messages that wait for a commit. */
 @Tag("slow")
 class HeldRepliesTest {
-  private static Sites sitesIn(World world) throws Exception {
-    Episodes episodes =
-        new Episodes(world, new Layout(2, Duration.ZERO, false, false, 0, DismissSlow.DEGRADED));
-    episodes.users.awaitService(Episodes.FAILOVER);
-    return episodes.sites;
+  private interface Script {
+    void play(World world, Sites sites) throws Exception;
+  }
+
+  private static void play(Script script) {
+    Layout pair = new Layout(2, Duration.ZERO, false, false, 0, DismissSlow.DEGRADED);
+    World.run(
+        Long.getLong("millrace.seed", 1),
+        world -> {
+          Episodes episodes = new Episodes(world, pair);
+          episodes.users.awaitService(Episodes.FAILOVER);
+          script.play(world, episodes.sites);
+        });
   }
 
   @Test
   void aMessageThatHasLeftShouldNotMakeALaterPingWaitForACommit() {
-    World.run(
-        1,
-        world -> {
-          Sites sites = sitesIn(world);
-          RespClient subscriber = world.connect(sites.leader().host);
-          subscriber.call("SUBSCRIBE", "news");
-          sites.leader().call("PUBLISH", "news", "first");
-          subscriber.read();
-          sites.followers().getFirst().freeze();
-          world.connect(sites.leader().host).send("SET", "k", "uncommitted");
-          world.sleep(Duration.ofMillis(10));
-          subscriber.timeout(Duration.ofMillis(10));
+    play((world, sites) -> {
+      RespClient subscriber = world.connect(sites.leader().host);
+      subscriber.call("SUBSCRIBE", "news");
+      sites.leader().call("PUBLISH", "news", "first");
+      subscriber.read();
+      sites.followers().getFirst().freeze();
+      world.connect(sites.leader().host).send("SET", "k", "uncommitted");
+      world.sleep(Duration.ofMillis(10));
+      subscriber.timeout(Duration.ofMillis(10));
 
-          assertThat(subscriber.call("PING")).asString().contains("pong");
-        });
+      assertThat(subscriber.call("PING")).asString().contains("pong");
+    });
   }
 
   @Test
   void aFollowerShouldLearnOfTheCommitThatReleasesAMessage() {
-    World.run(
-        1,
-        world -> {
-          Sites sites = sitesIn(world);
-          RespClient subscriber = world.connect(sites.followers().getFirst().host);
-          subscriber.call("SUBSCRIBE", "news");
-          subscriber.timeout(Duration.ofMillis(500));
+    play((world, sites) -> {
+      RespClient subscriber = world.connect(sites.followers().getFirst().host);
+      subscriber.call("SUBSCRIBE", "news");
+      subscriber.timeout(Duration.ofMillis(500));
 
-          sites.leader().call("PUBLISH", "news", "committed");
+      sites.leader().call("PUBLISH", "news", "committed");
 
-          assertThat(subscriber.read()).asString().contains("committed");
-        });
+      assertThat(subscriber.read()).asString().contains("committed");
+    });
   }
 
   @Test
   void aLeaderThatLosesItsLeaseShouldEndAWaitingPipelineWithOneError() {
-    World.run(
-        1,
-        world -> {
-          Sites sites = sitesIn(world);
-          RespClient writer = world.connect(sites.leader().host);
-          sites.routesOf(sites.leader()).forEach(Route::stall);
-          for (int i = 0; i < 3; i++) {
-            writer.send("INCR", "count");
-            world.sleep(Duration.ofMillis(10));
-          }
+    play((world, sites) -> {
+      RespClient writer = world.connect(sites.leader().host);
+      sites.routesOf(sites.leader()).forEach(Route::stall);
+      for (int i = 0; i < 3; i++) {
+        writer.send("INCR", "count");
+        world.sleep(Duration.ofMillis(10));
+      }
 
-          assertThat(writer.read())
-              .isInstanceOfSatisfying(
-                  Reply.Failure.class, error -> assertThat(error.text()).startsWith("UNCOMMITTED"));
-          assertThatThrownBy(writer::read).isInstanceOf(IOException.class);
-        });
+      assertThat(writer.read())
+          .isInstanceOfSatisfying(
+              Reply.Failure.class, error -> assertThat(error.text()).startsWith("UNCOMMITTED"));
+      assertThatThrownBy(writer::read).isInstanceOf(IOException.class);
+    });
   }
 }

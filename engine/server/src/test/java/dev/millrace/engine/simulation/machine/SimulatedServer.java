@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * LiveServer}, but starts in milliseconds, and waiting for it costs no real time.
  */
 public final class SimulatedServer implements Peer, AutoCloseable {
+  /** An IP address at which no server answers. */
+  public static final String NOWHERE = "10.0.9.9";
+
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final String DIRECTORY = "/data";
 
