@@ -434,7 +434,8 @@ public final class Connection implements ReplySink {
   /**
    * Gives the caller exclusive write access to the socket, until {@link TakenSocket#close}. The
    * event loop keeps receiving. The future completes once all earlier output is sent, or fails if
-   * the connection closes first.
+   * the connection closes first. If the process has no file descriptor left, the connection is
+   * closed.
    */
   public CompletableFuture<TakenSocket> takeSocket() {
     CompletableFuture<TakenSocket> taken = new CompletableFuture<>();

@@ -385,7 +385,14 @@ final class Intake implements Endpoint {
           throw new ClosedChannelException();
         }
         taken.complete(new TakenSocket(connection, link.duplicateDescriptor()));
+      } catch (ClosedChannelException e) {
+        taken.completeExceptionally(e);
       } catch (IOException e) {
+        LOG.warn(
+            "Closing client, because files cannot be sent to addr={}: {}",
+            connection.remoteAddress(),
+            e.getMessage());
+        connection.close();
         taken.completeExceptionally(e);
       }
     });

@@ -2,14 +2,11 @@ package dev.millrace.engine.integration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.backlog.SystemCall;
 import dev.millrace.engine.memory.Pages;
 import dev.millrace.engine.testing.LiveServer;
+import dev.millrace.engine.testing.ResourceLimit;
 import dev.millrace.engine.testing.RespClient;
 import java.io.IOException;
-import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -20,8 +17,6 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("server")
 class MemoryRefusedTest {
-  private static final SystemCall PRLIMIT = SystemCall.returningInt("prlimit");
-  private static final int RLIMIT_AS = 9;
   private static final String REFUSED =
       "OOM the operating system refused to allocate memory for this command.";
 
@@ -30,21 +25,22 @@ class MemoryRefusedTest {
     try (LiveServer server = LiveServer.start("--save", "")) {
       RespClient client = server.client();
       client.text("SET", "small", "1");
-      limitAddressSpace(server.processId(), addressSpaceBytes(server.processId()) + (200L << 20));
+      long bytes = addressSpaceBytes(server.processId()) + (200L << 20);
 
-      assertThat(client.wire("SETRANGE", "large", "500000000", "x")).contains(REFUSED);
-      assertThat(client.text("EXISTS", "large")).isEqualTo("0");
-      assertThat(
-              client.wire(
-                  "EVAL", "return redis.pcall('SETRANGE', KEYS[1], 500000000, 'x')", 1, "l"))
-          .contains(REFUSED);
-      client.text("MULTI");
-      client.text("INCR", "small");
-      client.text("SETRANGE", "large", "500000000", "x");
-      assertThat(client.wire("EXEC")).contains("2").contains(REFUSED);
-      assertThat(client.text("GET", "small")).isEqualTo("2");
+      try (ResourceLimit _ = ResourceLimit.ofAddressSpace(server.processId(), bytes)) {
+        assertThat(client.wire("SETRANGE", "large", "500000000", "x")).contains(REFUSED);
+        assertThat(client.text("EXISTS", "large")).isEqualTo("0");
+        assertThat(
+                client.wire(
+                    "EVAL", "return redis.pcall('SETRANGE', KEYS[1], 500000000, 'x')", 1, "l"))
+            .contains(REFUSED);
+        client.text("MULTI");
+        client.text("INCR", "small");
+        client.text("SETRANGE", "large", "500000000", "x");
+        assertThat(client.wire("EXEC")).contains("2").contains(REFUSED);
+        assertThat(client.text("GET", "small")).isEqualTo("2");
+      }
 
-      limitAddressSpace(server.processId(), -1);
       assertThat(client.text("SETRANGE", "large", "50000000", "x")).isEqualTo("50000001");
       server.stop();
     }
@@ -53,12 +49,5 @@ class MemoryRefusedTest {
   private static long addressSpaceBytes(long process) throws IOException {
     String pages = Files.readString(Path.of("/proc/" + process + "/statm")).split(" ")[0];
     return Long.parseLong(pages) * Pages.PAGE_BYTES;
-  }
-
-  private static void limitAddressSpace(long process, long bytes) {
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment limit = arena.allocateFrom(ValueLayout.JAVA_LONG, bytes, -1);
-      assertThat(PRLIMIT.call(process, RLIMIT_AS, limit.address())).isZero();
-    }
   }
 }
