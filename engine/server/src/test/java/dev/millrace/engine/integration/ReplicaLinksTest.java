@@ -70,4 +70,64 @@ class ReplicaLinksTest {
         .containsEntry("sync_partial_ok", "0")
         .containsEntry("total_net_repl_output_bytes", "0");
   }
+
+  @Test
+  @Simulated
+  void aSyncShouldBeShownAsDoneAlthoughItsReplicaSendsNoAck() {
+    SimulatedServer master = node();
+
+    master.connect().send("SYNC");
+
+    eventually(() -> master.infoNumber("stats", "sync_full") == 1);
+    eventually(() -> field(master, "last_resync_result").contains("state=done"));
+  }
+
+  /** The transfer waits behind a reply that the replica never reads. */
+  private static void leaveBeforeTheTransfer(SimulatedServer master, String id) {
+    RespClient replica = master.connect();
+    replica.send("GET", "large");
+    sleepMillis(100);
+    replica.send("PSYNC", id, 1);
+    sleepMillis(10_000);
+    assertThat(field(master, "connected_slaves")).isEqualTo("1");
+
+    replica.close();
+
+    eventually(() -> field(master, "connected_slaves").equals("0"));
+  }
+
+  private static SimulatedServer withLargeValue() {
+    SimulatedServer master = node("repl-backlog-size 16kb");
+    for (int i = 0; i < 3; i++) {
+      master.client().text("SET", "large", "v".repeat(2 << 20));
+    }
+    return master;
+  }
+
+  @Test
+  @Simulated
+  void l7_aResyncThatEndsBeforeItsTransferBeginsShouldLeaveNoPin() {
+    try (SimulatedServer master = withLargeValue()) {
+      leaveBeforeTheTransfer(master, field(master, "master_replid"));
+
+      assertThat(master.log()).contains("partial resync from the AOF");
+    }
+  }
+
+  @Test
+  @Simulated
+  void aFullSyncThatEndsBeforeItsTransferBeginsShouldFreeItsSnapshotForTheNext() {
+    try (SimulatedServer master = withLargeValue()) {
+      master.disk.fillUpTo(0);
+      eventually(() -> master.client().wire("SET", "k", "v".repeat(100_000)).contains("MISCONF"));
+
+      leaveBeforeTheTransfer(master, "?");
+
+      assertThat(master.log()).contains("for a full sync to memory");
+      SimulatedServer next = SimulatedServer.start();
+      next.follow(master);
+      next.awaitEqual(master);
+      next.stop();
+    }
+  }
 }

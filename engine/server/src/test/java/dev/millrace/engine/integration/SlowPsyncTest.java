@@ -169,4 +169,20 @@ class SlowPsyncTest {
 
     assertThat(master.server.client().text("CLIENT", "LIST")).doesNotContain("cmd=psync");
   }
+
+  @Test
+  @Simulated
+  void aPromotionShouldEndAPsyncThatIsBeingLookedUp() {
+    ColdMaster middle = ColdMaster.start();
+    SimulatedServer top = SimulatedServer.start();
+    top.follow(middle.server);
+    top.client().text("REPLICAOF", "NO", "ONE");
+    middle.server.follow(top);
+    RespClient replica = middle.psync(middle.offset);
+    assertThat(read(replica, 1)).isEqualTo("\n");
+
+    middle.server.client().text("REPLICAOF", "NO", "ONE");
+
+    assertThat(replica.isAtEnd()).isTrue();
+  }
 }

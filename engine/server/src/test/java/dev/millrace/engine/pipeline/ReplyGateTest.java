@@ -154,4 +154,27 @@ class ReplyGateTest {
     assertThat(client.readWire() + client.readWire()).isEqualTo("+OK\r\n+OK\r\n");
     assertThat(client.isAtEnd()).isTrue();
   }
+
+  @Simulated
+  @Test
+  void aReplyThatHasWaitedForTheAofShouldStillFollowTheReplicasSocket() {
+    // With several event loops, nothing else orders the two sockets.
+    SimulatedServer master = SimulatedServer.start("io-threads 3", "repl-ping-replica-period 3600");
+    master.client().call("SET", "k", "v");
+    Object payload = Objects.requireNonNull(master.client().call("DUMP", "k"));
+    RespClient replica = master.connect();
+    replica.call("REPLCONF", "listening-port", 1);
+    replica.call("PSYNC", master.infoField("replication", "master_replid"), master.offset() + 1);
+    replica.send("REPLCONF", "ACK", master.offset());
+    sleepMillis(100);
+
+    for (int i = 0; i < 100; i++) {
+      master.client().call("RESTORE", "copy", 0, payload, "REPLACE");
+
+      assertThat(replica.hasInput()).isTrue();
+      while (replica.hasInput()) {
+        replica.read();
+      }
+    }
+  }
 }
