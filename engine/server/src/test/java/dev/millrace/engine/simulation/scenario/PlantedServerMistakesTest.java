@@ -3,9 +3,13 @@ package dev.millrace.engine.simulation.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.simulation.scenario.MutatingLoader.Mutation;
+import dev.millrace.engine.testing.LiveServer;
+import java.io.IOException;
+import java.io.InputStream;
 import java.lang.classfile.CodeBuilder;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.MethodTypeDesc;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -203,9 +207,28 @@ class PlantedServerMistakesTest {
     }
   }
 
+  /**
+   * Each bug gets a JVM of its own. A mutated copy of the classes keeps about 20 MB of heap for
+   * good, so this many do not fit into one.
+   */
   @ParameterizedTest
   @EnumSource
-  void theSimulationShouldDetectTheInjectedBug(Bug bug) throws ReflectiveOperationException {
+  void theSimulationShouldDetectTheInjectedBug(Bug bug) throws IOException, InterruptedException {
+    List<String> command = LiveServer.program(PlantedServerMistakesTest.class);
+    command.add(bug.name());
+    Process search = new ProcessBuilder(command).redirectErrorStream(true).start();
+    try (InputStream from = search.getInputStream()) {
+      String output = new String(from.readAllBytes(), StandardCharsets.UTF_8);
+
+      assertThat(search.waitFor()).as(output).isZero();
+      System.out.print(output);
+    } finally {
+      search.destroyForcibly();
+    }
+  }
+
+  static void main(String[] arguments) throws ReflectiveOperationException {
+    Bug bug = Bug.valueOf(arguments[0]);
     LongFunction<?> mutated =
         (LongFunction<?>)
             new MutatingLoader(bug.mutations)
