@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * generic random scenario must detect each of them.
  */
 @Tag("long")
+@Tag("server")
 class PlantedServerMistakesTest {
   private static final int DEFAULT_SEEDS = ServerSimulationTest.DEFAULT_SEEDS;
   private static final int SEEDS_MAX = 3000;
