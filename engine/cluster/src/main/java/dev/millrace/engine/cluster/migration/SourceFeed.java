@@ -72,7 +72,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
     return delivery.failure();
   }
 
-  /** How many full syncs were started. */
+  /** How many full syncs the source has started, including those that never sent a byte. */
   int fullSyncs() {
     return fullSyncs.get();
   }
@@ -137,9 +137,13 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
   }
 
   @Override
+  public void onFullSyncAnnounced() {
+    fullSyncs.incrementAndGet();
+  }
+
+  @Override
   public MasterLink.Copy startFullSync(MasterLink link, ReplicationId id, long from, long bytes) {
     hasBase = false;
-    fullSyncs.incrementAndGet();
     return new MasterLink.Copy() {
       @Override
       public void receive(ReadableByteChannel rdb) throws IOException {

@@ -1,9 +1,11 @@
 package dev.millrace.engine.cluster.migration;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.testing.LaterPeers;
 import dev.millrace.engine.testing.LiveServer;
+import dev.millrace.engine.testing.RespClient;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -39,6 +41,29 @@ class StockSourceTest {
       assertThat(importSlot(cluster, 3300)).contains("state, completed");
       assertThat(cluster.second.client().text("GET", "b")).isEqualTo("moved");
       assertThat(cluster.first.client().text("PING")).isEqualTo("PONG");
+    }
+  }
+
+  /** Redis drops a replica in this way when writes fill its output buffer during the snapshot. */
+  @Test
+  void anImportShouldGiveUpOnASourceThatAlwaysDropsItBeforeTheSnapshotIsSent() {
+    try (TwoMasters cluster = new TwoMasters(LaterPeers.VALKEY_9::start, LiveServer::startLean)) {
+      RespClient source = cluster.first.client();
+      RespClient target = cluster.second.client();
+      source.text("SET", "b", "kept");
+      source.text("CONFIG", "SET", "repl-diskless-sync", "no", "rdb-key-save-delay", 600_000_000);
+
+      String id = TwoMasters.move(cluster.second, 3300, 3300);
+
+      await()
+          .atMost(TwoMasters.TIMEOUT)
+          .pollInSameThread()
+          .untilAsserted(() -> {
+            source.text("CLIENT", "KILL", "TYPE", "replica");
+            assertThat(target.text("CLUSTER", "MIGRATION", "STATUS", "ID", id))
+                .contains("state, failed", "giving up after 5 full syncs");
+          });
+      assertThat(source.text("GET", "b")).isEqualTo("kept");
     }
   }
 }

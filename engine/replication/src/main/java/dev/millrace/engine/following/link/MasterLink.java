@@ -91,6 +91,9 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
      */
     void onPartialResync(MasterLink link, @Nullable ReplicationId id) throws InterruptedException;
 
+    /** Called when the master has announced a full sync. Its RDB may come much later, or never. */
+    default void onFullSyncAnnounced() {}
+
     /**
      * Starts receiving a full sync at {@code offset}.
      *
@@ -542,6 +545,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private void receiveFullSync(MasterConnection conn, DatasetPoint point)
       throws IOException, InterruptedException {
     state = state.to(LinkState.SYNC);
+    follower.onFullSyncAnnounced();
     datasets.receive(conn, point);
     streamOffset = point.offset();
     needsFullSync = false;
