@@ -5,7 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.testing.LaterPeers;
 import dev.millrace.engine.testing.LiveServer;
+import dev.millrace.engine.testing.ProcessPeer;
 import dev.millrace.engine.testing.RespClient;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -51,6 +53,8 @@ class StockSourceTest {
       RespClient source = cluster.first.client();
       RespClient target = cluster.second.client();
       source.text("SET", "b", "kept");
+      // Without save points, the source ends the snapshot of a replica that has left.
+      source.text("CONFIG", "SET", "save", "");
       source.text("CONFIG", "SET", "repl-diskless-sync", "no", "rdb-key-save-delay", 600_000_000);
 
       String id = TwoMasters.move(cluster.second, 3300, 3300);
@@ -63,7 +67,32 @@ class StockSourceTest {
             assertThat(target.text("CLUSTER", "MIGRATION", "STATUS", "ID", id))
                 .contains("state, failed", "giving up after 5 full syncs");
           });
+      assertThat(cluster.first.infoNumber("stats", "sync_full"))
+          .isGreaterThan(Retries.FULL_SYNCS_MAX);
       assertThat(source.text("GET", "b")).isEqualTo("kept");
     }
+  }
+
+  @Test
+  void aRefusedRequestShouldNotCountAsAFullSync() {
+    try (TwoMasters cluster = new TwoMasters(StockSourceTest::refusing, LiveServer::startLean)) {
+      String id = TwoMasters.move(cluster.second, 3300, 3300);
+
+      await()
+          .atMost(TwoMasters.TIMEOUT)
+          .until(() ->
+              cluster.second.log().split("Retrying with SYNC", -1).length
+                  > Retries.FULL_SYNCS_MAX + 3);
+
+      assertThat(cluster.second.client().text("CLUSTER", "MIGRATION", "STATUS", "ID", id))
+          .contains("state, copying");
+    }
+  }
+
+  private static ProcessPeer refusing(String[] arguments) {
+    Stream<String> renamed =
+        Stream.of("--rename-command", "PSYNC", "P", "--rename-command", "SYNC", "S");
+    return LaterPeers.VALKEY_9.start(
+        Stream.concat(Stream.of(arguments), renamed).toArray(String[]::new));
   }
 }

@@ -91,7 +91,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
      */
     void onPartialResync(MasterLink link, @Nullable ReplicationId id) throws InterruptedException;
 
-    /** Called when the master has announced a full sync. Its RDB may come much later, or never. */
+    /** Called when PSYNC has been answered with a full sync. Its RDB may come later, or never. */
     default void onFullSyncAnnounced() {}
 
     /**
@@ -527,8 +527,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private void receiveByLegacySync(MasterConnection conn) throws IOException, InterruptedException {
     LOG.info("Retrying with SYNC...");
     conn.send("SYNC");
-    receiveFullSync(conn, new DatasetPoint(ReplicationId.random(environment.newRandom()), 0));
     legacySync = true;
+    receiveFullSync(conn, new DatasetPoint(ReplicationId.random(environment.newRandom()), 0));
   }
 
   private String sendPsync(MasterConnection conn, Position position) throws IOException {
@@ -545,7 +545,9 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private void receiveFullSync(MasterConnection conn, DatasetPoint point)
       throws IOException, InterruptedException {
     state = state.to(LinkState.SYNC);
-    follower.onFullSyncAnnounced();
+    if (!legacySync) {
+      follower.onFullSyncAnnounced();
+    }
     datasets.receive(conn, point);
     streamOffset = point.offset();
     needsFullSync = false;
