@@ -198,7 +198,7 @@ final class Move implements Runnable {
     // Wait until the link is up and the source's snapshot is copied. Offsets cannot be compared
     // before that, because the applied offset may still belong to a previous source master.
     if (!open.isConnected() || !feed.hasBase()) {
-      if (open.state() == LinkState.SYNC) {
+      if (open.state() == LinkState.SYNC && feed.isFullSyncAccepted()) {
         retries.progressed(nowMillis());
       }
       task.stage(feed.hasBase() ? Stage.FOLLOWING : Stage.COPYING);

@@ -37,6 +37,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
   private ReplicationId history;
   private final AtomicInteger fullSyncs = new AtomicInteger();
   private volatile boolean hasBase;
+  private volatile boolean isFullSyncAccepted;
   private volatile @Nullable RuntimeException fatalError;
 
   SourceFeed(BitSet slots, SlotFinder finder, TargetNode target) {
@@ -77,6 +78,11 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
     return fullSyncs.get();
   }
 
+  /** Whether the source has accepted a full sync on this connection. It may still refuse a SYNC. */
+  boolean isFullSyncAccepted() {
+    return isFullSyncAccepted;
+  }
+
   /**
    * Makes the next connection to the source start with a full sync. Call only while disconnected.
    */
@@ -96,6 +102,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
 
   @Override
   public MasterLink.Position position(MasterLink link) {
+    isFullSyncAccepted = false;
     // Force a full sync if a received command failed to apply, because a partial resync would not
     // resend it.
     if (!delivery.drain()) {
@@ -139,11 +146,13 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
   @Override
   public void onFullSyncAnnounced() {
     fullSyncs.incrementAndGet();
+    isFullSyncAccepted = true;
   }
 
   @Override
   public MasterLink.Copy startFullSync(MasterLink link, ReplicationId id, long from, long bytes) {
     hasBase = false;
+    isFullSyncAccepted = true;
     return new MasterLink.Copy() {
       @Override
       public void receive(ReadableByteChannel rdb) throws IOException {

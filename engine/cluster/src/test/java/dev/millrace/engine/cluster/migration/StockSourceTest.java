@@ -7,6 +7,7 @@ import dev.millrace.engine.testing.LaterPeers;
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.ProcessPeer;
 import dev.millrace.engine.testing.RespClient;
+import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -74,25 +75,29 @@ class StockSourceTest {
   }
 
   @Test
-  void aRefusedRequestShouldNotCountAsAFullSync() {
+  void aRefusedRequestShouldCountNeitherAsAFullSyncNorAsProgress() {
     try (TwoMasters cluster = new TwoMasters(StockSourceTest::refusing, LiveServer::startLean)) {
+      RespClient source = cluster.first.client();
+      RespClient target = cluster.second.client();
+
       String id = TwoMasters.move(cluster.second, 3300, 3300);
 
       await()
-          .atMost(TwoMasters.TIMEOUT)
-          .until(() ->
-              cluster.second.log().split("Retrying with SYNC", -1).length
-                  > Retries.FULL_SYNCS_MAX + 3);
-
-      assertThat(cluster.second.client().text("CLUSTER", "MIGRATION", "STATUS", "ID", id))
-          .contains("state, copying");
+          .atMost(Duration.ofMillis(2 * Retries.STALLED_MILLIS_MAX))
+          .pollInterval(Duration.ZERO)
+          .pollInSameThread()
+          .untilAsserted(() -> {
+            // Delays the refusal, so that the import sees its link wait for the reply to SYNC.
+            source.text("DEBUG", "SLEEP", "0.1");
+            assertThat(target.text("CLUSTER", "MIGRATION", "STATUS", "ID", id))
+                .contains("state, failed", "no progress for 60 seconds");
+          });
     }
   }
 
   private static ProcessPeer refusing(String[] arguments) {
-    Stream<String> renamed =
-        Stream.of("--rename-command", "PSYNC", "P", "--rename-command", "SYNC", "S");
+    String options = "--rename-command PSYNC P --rename-command SYNC S --enable-debug-command yes";
     return LaterPeers.VALKEY_9.start(
-        Stream.concat(Stream.of(arguments), renamed).toArray(String[]::new));
+        Stream.concat(Stream.of(arguments), Stream.of(options.split(" "))).toArray(String[]::new));
   }
 }
