@@ -12,6 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine.ExitCode;
@@ -19,6 +20,7 @@ import picocli.CommandLine.ExitCode;
 /** Smoke tests of the latency benchmarks at minimal size. The measured times are meaningless. */
 @Tag("server")
 @Tag("long")
+@Isolated("Checks the child processes of the whole JVM")
 class LatencyCommandTest {
   private static final String PEAK =
       "peak --keys 1000 --rate 2000 --warmup-seconds 0 --all repl-diskless-sync-delay=0 ";
