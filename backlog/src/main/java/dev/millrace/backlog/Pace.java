@@ -3,27 +3,35 @@ package dev.millrace.backlog;
 import com.lmax.disruptor.AlertException;
 import com.lmax.disruptor.SequenceBarrier;
 import com.lmax.disruptor.TimeoutException;
-import java.util.concurrent.locks.LockSupport;
+import java.lang.invoke.VarHandle;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Controls how promptly a consumer of the {@link StreamRing} reacts to new events.
  *
- * <p>An idle consumer normally parks until the producer wakes it. That costs each of them a system
+ * <p>An idle consumer normally sleeps until the producer wakes it. That costs each of them a system
  * call, which takes longer than a short command. If no client is waiting for the consumer, it may
  * therefore nap first: it sleeps for a fixed time, and then polls the ring. It waits for a wake-up
  * only if there is still no event. Under load, napping saves wake-ups and gives larger batches.
  *
- * <p>Owned by: the consumer; {@link #napNanos} and {@link #wakeUp} are thread-safe.
+ * <p>Owned by: the consumer; {@link #napNanos}, {@link #wakeUp} and {@link #isAsleep} are
+ * thread-safe.
  */
 public final class Pace implements SequenceBarrier {
+  private static final long NO_TIMEOUT_NANOS = TimeUnit.DAYS.toNanos(365);
+
+  /** How long the consumer polls before it sleeps. A wake-up takes about this long. */
+  private static final long SPIN_NANOS = 10_000;
+
   private final Environment environment;
+  private final boolean hasSpareCore;
   private final SequenceBarrier barrier;
-  private final AdaptiveWaitStrategy waitStrategy;
+  private final Doorbell doorbell;
   private final BooleanSupplier endOfWait = this::isWaitOver;
-  private @Nullable LongSupplier idleNanos;
+  private final BooleanSupplier endOfNap = this::isWoken;
+  private LongSupplier idleNanos = () -> NO_TIMEOUT_NANOS;
   private long wanted;
 
   /**
@@ -34,12 +42,15 @@ public final class Pace implements SequenceBarrier {
   private boolean isNapWorthwhile = true;
 
   private volatile long napNanos;
-  private volatile @Nullable Thread consumer;
+  private volatile boolean isNapping;
+  private volatile boolean isWoken;
+  private volatile boolean sharesCore;
 
-  Pace(Environment environment, SequenceBarrier barrier, AdaptiveWaitStrategy waitStrategy) {
+  Pace(Environment environment, SequenceBarrier barrier) {
     this.environment = environment;
+    this.hasSpareCore = environment.cores() > 2;
     this.barrier = barrier;
-    this.waitStrategy = waitStrategy;
+    this.doorbell = new Doorbell(environment);
   }
 
   /**
@@ -70,10 +81,41 @@ public final class Pace implements SequenceBarrier {
   /**
    * Wakes the consumer early from its timed sleep ({@link #napNanos(long)}). If the consumer is
    * awake, it skips its next sleep. Call when a client is waiting for the latest event to be
-   * handled. Thread-safe; costs a system call only if the consumer is parked.
+   * handled. Thread-safe; costs a system call only if the consumer is asleep.
    */
   public void wakeUp() {
-    LockSupport.unpark(consumer);
+    isWoken = true;
+    doorbell.ring();
+  }
+
+  /**
+   * Like {@link #wakeUp}, but called by the producer before it publishes the event that a client
+   * waits for.
+   *
+   * @param onThisCore whether the consumer runs on the producer's core, where it must not poll
+   */
+  public void expect(boolean onThisCore) {
+    if (sharesCore != onThisCore) {
+      sharesCore = onThisCore;
+    }
+    isWoken = true;
+    if (isNapping) {
+      doorbell.ring();
+    }
+  }
+
+  /** Whether the consumer sleeps, and has not been woken. Thread-safe. */
+  public boolean isAsleep() {
+    return doorbell.isAsleep();
+  }
+
+  /** Wakes the consumer for a new event, unless it naps. Producer thread. */
+  void published() {
+    // The event must be visible first, because the consumer polls once when its nap has ended.
+    VarHandle.fullFence();
+    if (!isNapping) {
+      doorbell.ring();
+    }
   }
 
   @Override
@@ -84,31 +126,40 @@ public final class Pace implements SequenceBarrier {
     }
     long nanos = napNanos;
     long since = environment.nanoTime();
-    if (nanos > 0 && isNapWorthwhile) {
-      nap(nanos);
-      if (isWaitOver()) {
-        return barrier.waitFor(sequence);
-      }
+    // If a client has waited for the last event, one will probably wait for the next.
+    boolean wasAwaited = isWoken;
+    if (wasAwaited) {
+      isWoken = false;
     }
-    LongSupplier idle = idleNanos;
-    boolean isOver =
-        waitStrategy.await(
-            endOfWait, idle == null ? AdaptiveWaitStrategy.NO_DEADLINE : since + idle.getAsLong());
-    isNapWorthwhile = isOver && environment.nanoTime() - since < nanos;
-    if (!isOver) {
+    if (nanos > 0 && isNapWorthwhile && !wasAwaited) {
+      isNapping = true;
+      doorbell.await(endOfNap, since + nanos);
+      isNapping = false;
+    }
+    if (!isWaitOver()) {
+      spin(since);
+      doorbell.await(endOfWait, since + idleNanos.getAsLong());
+      isNapWorthwhile = isWaitOver() && environment.nanoTime() - since < nanos;
+    }
+    // Java closes a file channel when an interrupted thread writes to it.
+    Thread.interrupted();
+    if (!isWaitOver()) {
       throw TimeoutException.INSTANCE;
     }
     return barrier.waitFor(sequence);
   }
 
-  private void nap(long nanos) {
-    if (consumer == null) {
-      consumer = Thread.currentThread();
+  private void spin(long sinceNanos) {
+    while (hasSpareCore
+        && !sharesCore
+        && !isWaitOver()
+        && environment.nanoTime() - sinceNanos < SPIN_NANOS) {
+      environment.yieldCore();
     }
-    environment.parkNanos(nanos);
-    // Clear the interrupt flag, because Java closes a file channel when an interrupted thread
-    // writes to it.
-    Thread.interrupted();
+  }
+
+  private boolean isWoken() {
+    return isWoken;
   }
 
   private boolean isWaitOver() {
@@ -128,6 +179,7 @@ public final class Pace implements SequenceBarrier {
   @Override
   public void alert() {
     barrier.alert();
+    wakeUp();
   }
 
   @Override

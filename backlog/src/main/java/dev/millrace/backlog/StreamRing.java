@@ -2,6 +2,7 @@ package dev.millrace.backlog;
 
 import com.lmax.disruptor.BatchEventProcessor;
 import com.lmax.disruptor.BatchEventProcessorBuilder;
+import com.lmax.disruptor.BusySpinWaitStrategy;
 import com.lmax.disruptor.EventHandler;
 import com.lmax.disruptor.EventPoller;
 import com.lmax.disruptor.RingBuffer;
@@ -37,7 +38,6 @@ public final class StreamRing<C> implements AutoCloseable {
   private static final long NOTHING = -1;
 
   private final Environment environment;
-  private final AdaptiveWaitStrategy waitStrategy;
   private final RingBuffer<StreamEvent<C>> ring;
   private final ConsumerFailureListener failures;
   private final List<Consumer> consumers = new ArrayList<>();
@@ -66,8 +66,9 @@ public final class StreamRing<C> implements AutoCloseable {
    */
   public StreamRing(Environment environment, int capacity, ConsumerFailureListener failures) {
     this.environment = environment;
-    this.waitStrategy = new AdaptiveWaitStrategy(environment);
-    this.ring = RingBuffer.createSingleProducer(StreamEvent::new, capacity, waitStrategy);
+    // This strategy never runs: a consumer asks the ring only once its Pace has seen an event.
+    this.ring =
+        RingBuffer.createSingleProducer(StreamEvent::new, capacity, new BusySpinWaitStrategy());
     this.failures = failures;
   }
 
@@ -81,7 +82,7 @@ public final class StreamRing<C> implements AutoCloseable {
     // Limit a batch to half of the ring. A consumer frees its entries only when the batch ends, and
     // the producer needs free entries in the meantime.
     int batchMax = Math.max(1, ring.getBufferSize() / 2);
-    Pace pace = new Pace(environment, ring.newBarrier(), waitStrategy);
+    Pace pace = new Pace(environment, ring.newBarrier());
     BatchEventProcessor<StreamEvent<C>> processor =
         new BatchEventProcessorBuilder().setMaxBatchSize(batchMax).build(ring, pace, handler);
     processor.setExceptionHandler(new FailureReport(threadName, failures));
@@ -227,9 +228,12 @@ public final class StreamRing<C> implements AutoCloseable {
     // Nothing may throw between next() and publish(), because an unpublished entry blocks the ring.
     ring.get(sequence).set(offset, db, control);
     ring.publish(sequence);
-    if (control != null) {
-      for (int i = 0; i < consumers.size(); i++) {
-        consumers.get(i).pace.wakeUp();
+    for (int i = 0; i < consumers.size(); i++) {
+      Pace pace = consumers.get(i).pace;
+      if (control == null) {
+        pace.published();
+      } else {
+        pace.wakeUp();
       }
     }
   }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class HandOffStressTest {
   private static final long MINUTES_MAX = 5;
-  private static final int TESTS = 9;
+  private static final int TESTS = 8;
 
   @Test
   void shouldPassAllJcstressTests(@TempDir Path directory)

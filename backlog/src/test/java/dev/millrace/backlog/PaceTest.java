@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.lmax.disruptor.AlertException;
+import com.lmax.disruptor.BusySpinWaitStrategy;
 import com.lmax.disruptor.RingBuffer;
 import com.lmax.disruptor.TimeoutException;
+import java.time.Duration;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -17,40 +20,62 @@ import org.junit.jupiter.api.Timeout;
 class PaceTest {
   private static final long SECOND = 1_000_000_000L;
 
-  private final AdaptiveWaitStrategy waiting = new AdaptiveWaitStrategy(Environment.SYSTEM);
   private final RingBuffer<AtomicLong> ring =
-      RingBuffer.createSingleProducer(AtomicLong::new, 16, waiting);
-  private final Pace pace = new Pace(Environment.SYSTEM, ring.newBarrier(), waiting);
+      RingBuffer.createSingleProducer(AtomicLong::new, 16, new BusySpinWaitStrategy());
+  private final Pace pace = new Pace(Environment.SYSTEM, ring.newBarrier());
+
+  private void publish() {
+    ring.publish(ring.next());
+    pace.published();
+  }
+
+  /** Returns once a consumer sleeps in its wait for the first event. */
+  private FutureTask<Long> sleepingConsumer() {
+    FutureTask<Long> reached = new FutureTask<>(() -> pace.waitFor(0));
+    Thread.ofPlatform().daemon().start(reached);
+    await().pollInterval(Duration.ofMillis(1)).until(pace::isAsleep);
+    return reached;
+  }
 
   @Test
-  @Tag("long")
-  void newEventsShouldNotEndTheBatchingDelayEarly() throws Exception {
-    pace.napNanos(SECOND / 5);
-    AtomicLong tookNanos = new AtomicLong();
-    AtomicLong reached = new AtomicLong(-1);
-    Thread waiter =
-        new Thread(() -> {
-          try {
-            long start = System.nanoTime();
-            reached.set(pace.waitFor(0));
-            tookNanos.set(System.nanoTime() - start);
-            reached.set(pace.waitFor(2));
-          } catch (AlertException | InterruptedException | TimeoutException e) {
-            throw new IllegalStateException(e);
-          }
-        });
-    waiter.start();
-    await().until(() -> waiter.getState() == Thread.State.TIMED_WAITING);
-    assertThat(waiting.sleepers()).isZero();
-    ring.publish(0, ring.next(2));
-    // Wait until the consumer thread blocks. Before that, it sleeps for the batching delay, takes
-    // both events, and sleeps once more without finding a new event.
-    await().until(() -> waiting.sleepers() == 1);
-    assertThat(reached).hasValue(1);
-    assertThat(tookNanos.get()).isGreaterThan(SECOND / 20);
-    ring.publish(ring.next());
-    waiter.join();
-    assertThat(reached).hasValue(2);
+  void anEventShouldWakeAConsumerThatHasNoBatchingDelay() throws Exception {
+    FutureTask<Long> reached = sleepingConsumer();
+    publish();
+    assertThat(reached.get()).isZero();
+  }
+
+  @Test
+  void onlyARequestShouldEndTheBatchingDelayEarly() throws Exception {
+    pace.napNanos(600 * SECOND);
+    FutureTask<Long> reached = sleepingConsumer();
+
+    publish();
+    publish();
+    assertThat(pace.isAsleep()).isTrue();
+
+    pace.wakeUp();
+    assertThat(reached.get()).isOne();
+  }
+
+  @Test
+  void noWakeUpShouldBeLostAtTheEndOfABatchingDelay() throws Exception {
+    pace.napNanos(20_000);
+    int events = 2_000;
+    Semaphore taken = new Semaphore(0);
+    Thread.ofPlatform()
+        .daemon()
+        .start(
+            new FutureTask<>(() -> {
+              for (int i = 0; i < events; i++) {
+                pace.waitFor(i);
+                taken.release();
+              }
+              return events;
+            }));
+    for (int i = 0; i < events; i++) {
+      publish();
+      assertThat(taken.tryAcquire(30, TimeUnit.SECONDS)).isTrue();
+    }
   }
 
   @Test
@@ -67,45 +92,17 @@ class PaceTest {
     assertThat(pace.isAlerted()).isTrue();
     assertThatThrownBy(() -> pace.waitFor(0)).isInstanceOf(AlertException.class);
     pace.clearAlert();
-    AtomicReference<Throwable> thrown = new AtomicReference<>();
-    pace.napNanos(SECOND / 100);
-    Thread waiter =
-        new Thread(() -> {
-          try {
-            pace.waitFor(0);
-          } catch (AlertException | InterruptedException | TimeoutException e) {
-            thrown.set(e);
-          }
-        });
-    waiter.start();
-    await().until(() -> waiting.sleepers() == 1);
+    FutureTask<Long> reached = sleepingConsumer();
     pace.alert();
-    waiter.join();
-    assertThat(thrown.get()).isInstanceOf(AlertException.class);
+    assertThatThrownBy(reached::get).hasCauseInstanceOf(AlertException.class);
   }
 
   @Test
-  void shouldEndTheBatchingDelayOnRequest() throws Exception {
-    pace.napNanos(60 * SECOND);
-    AtomicLong reached = new AtomicLong(-1);
-    Thread waiter =
-        new Thread(() -> {
-          try {
-            reached.set(pace.waitFor(0));
-          } catch (AlertException | InterruptedException | TimeoutException e) {
-            throw new IllegalStateException(e);
-          }
-        });
-    pace.wakeUp(); // no waiter yet
-    waiter.start();
-    await().until(() -> waiter.getState() == Thread.State.TIMED_WAITING);
-    pace.wakeUp();
-    // wakeUp() ends the consumer's batching delay. There is no event yet, so the consumer then
-    // blocks.
-    await().until(() -> waiting.sleepers() == 1);
-    ring.publish(ring.next());
-    waiter.join();
-    assertThat(reached).hasValue(0);
+  void aWaitShouldClearAnInterruptThatWouldCloseTheConsumersFiles() {
+    pace.timeOutAfter(() -> 1000);
+    Thread.currentThread().interrupt();
+    assertThatThrownBy(() -> pace.waitFor(0)).isInstanceOf(TimeoutException.class);
+    assertThat(Thread.interrupted()).isFalse();
   }
 
   @Test

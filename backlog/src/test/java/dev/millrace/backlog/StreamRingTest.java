@@ -96,7 +96,7 @@ class StreamRingTest {
       Pace pace = ring.addConsumer("napping", journal);
       pace.napNanos(Long.MAX_VALUE / 2);
       ring.start();
-      await().until(() -> isParked("napping"));
+      await().until(pace::isAsleep);
       pace.napNanos(0);
 
       ring.tryPublishAppended(10, 0);
@@ -105,12 +105,6 @@ class StreamRingTest {
       await().until(() -> journal.seen.size() == 2);
       assertThat(journal.seen).containsExactly("APPENDED at 10 db 0", "SYNC_REQUEST at 10 db 0");
     }
-  }
-
-  private static boolean isParked(String name) {
-    return Thread.getAllStackTraces().keySet().stream()
-        .anyMatch(
-            each -> each.getName().equals(name) && each.getState() == Thread.State.TIMED_WAITING);
   }
 
   @Test

@@ -1,6 +1,6 @@
 package dev.millrace.bench;
 
-import dev.millrace.backlog.AdaptiveWaitStrategy;
+import dev.millrace.backlog.Doorbell;
 import dev.millrace.backlog.Environment;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
@@ -13,14 +13,14 @@ import java.util.function.BooleanSupplier;
  */
 final class Arrivals {
   private final AtomicLong arrived = new AtomicLong();
-  private final AdaptiveWaitStrategy wait = new AdaptiveWaitStrategy(Environment.SYSTEM);
+  private final Doorbell doorbell = new Doorbell(Environment.SYSTEM);
   private final BooleanSupplier reached = this::isReached;
   private long expected;
 
   /** Sets the total number of items consumed so far, and wakes the producer. */
   void set(long number) {
     arrived.set(number);
-    wait.signalAllWhenBlocking();
+    doorbell.ring();
   }
 
   /** Adds to the consumed count. */
@@ -31,7 +31,7 @@ final class Arrivals {
   /** Waits until the consumed count reaches {@code number}. */
   long await(long number) {
     expected = number;
-    wait.await(reached, AdaptiveWaitStrategy.NO_DEADLINE);
+    doorbell.await(reached, System.nanoTime() + Long.MAX_VALUE);
     return arrived.get();
   }
 

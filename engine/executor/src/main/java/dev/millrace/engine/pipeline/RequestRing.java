@@ -6,9 +6,9 @@ import com.lmax.disruptor.Sequence;
 import com.lmax.disruptor.SequenceBarrier;
 import com.lmax.disruptor.Sequencer;
 import com.lmax.disruptor.WaitStrategy;
+import dev.millrace.backlog.Doorbell;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.handoff.CoreAffinity;
-import dev.millrace.engine.handoff.Doorbell;
 import dev.millrace.engine.net.RequestBatch;
 import java.lang.invoke.VarHandle;
 import java.util.function.BooleanSupplier;
@@ -133,6 +133,14 @@ public final class RequestRing {
     }
     doorbell.ring();
     return isBound && !doorbell.isAsleep();
+  }
+
+  /**
+   * Whether the event loops find the load light: they have lent the executor a core, or make it
+   * busy-poll. Executor thread.
+   */
+  public boolean isLoadLight() {
+    return affinity.isBound() || environment.nanoTime() - pollUntilNanos < 0;
   }
 
   CoreAffinity affinity() {

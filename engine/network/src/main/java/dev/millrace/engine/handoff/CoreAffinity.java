@@ -1,7 +1,7 @@
 package dev.millrace.engine.handoff;
 
 import dev.millrace.backlog.SystemCall;
-import dev.millrace.engine.handoff.Kernel.Calls;
+import dev.millrace.backlog.ThreadCalls;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -18,7 +18,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Unpinning gives the follower the waker's affinity mask. So the follower uses only cores that
  * the waker may use, and respects {@code taskset} and cpusets even if they change. A waker that may
- * use only one core never pins the follower.
+ * use only one core never pins the follower. If the waker is a follower itself, the mask of the
+ * process takes the place of its own ({@link #behindFollower}).
  *
  * <p>A thread or process that the follower creates would inherit the pinning. So the follower is
  * unpinned whenever it constructs a {@link Thread}; see also {@link #releaseCurrentThread}.
@@ -54,7 +55,19 @@ public final class CoreAffinity {
         }
       };
 
+  /** Holds the libc function handles, so that they are linked only on first use. */
+  private static final class Calls {
+    static final SystemCall GETCPU = SystemCall.returningInt("sched_getcpu");
+    static final SystemCall GETAFFINITY = SystemCall.returningInt("sched_getaffinity");
+    static final SystemCall SETAFFINITY = SystemCall.returningInt("sched_setaffinity");
+
+    private Calls() {}
+  }
+
   private final BooleanSupplier isAsleep;
+
+  /** The thread whose mask has the permitted cores; {@link #NO_THREAD} for the waker. */
+  private final int model;
 
   // Shared by all callers, because errno is never read.
   private final MemorySegment errno = SystemCall.newCallState();
@@ -78,7 +91,17 @@ public final class CoreAffinity {
    *     a running one might be creating a thread that would inherit the pinning
    */
   public CoreAffinity(BooleanSupplier isAsleep) {
+    this(isAsleep, NO_THREAD);
+  }
+
+  private CoreAffinity(BooleanSupplier isAsleep, int model) {
     this.isAsleep = isAsleep;
+    this.model = model;
+  }
+
+  /** Creates an instance whose waker may itself be pinned. */
+  public static CoreAffinity behindFollower(BooleanSupplier isAsleep) {
+    return new CoreAffinity(isAsleep, (int) ProcessHandle.current().pid());
   }
 
   /**
@@ -98,7 +121,7 @@ public final class CoreAffinity {
    * registered until it calls {@link #leave}.
    */
   public synchronized void join() {
-    if (Kernel.IS_KNOWN) {
+    if (ThreadCalls.IS_KNOWN) {
       follower = currentThread();
       CURRENT.set(this);
     }
@@ -138,8 +161,8 @@ public final class CoreAffinity {
     // waits for our lock and undoes the pinning.
     core = currentCore;
     if (isAsleep.getAsBoolean()) {
-      if (readMask(NO_THREAD) && coresInMask() > 1 && writeMask(singleCoreMask(currentCore))) {
-        waker = currentThread();
+      if (readMask(model) && coresInMask() > 1 && writeMask(singleCoreMask(currentCore))) {
+        waker = model == NO_THREAD ? currentThread() : model;
         return true;
       }
       retryNanos = now + RETRY_NANOS;
@@ -185,7 +208,7 @@ public final class CoreAffinity {
   }
 
   private int currentThread() {
-    return (int) Calls.SYSCALL.call(errno, Kernel.GETTID, 0, 0, 0);
+    return (int) ThreadCalls.Linked.SYSCALL.call(errno, ThreadCalls.GETTID, 0, 0, 0);
   }
 
   /**
@@ -200,7 +223,8 @@ public final class CoreAffinity {
     if (result < 0 && result != lastError) {
       lastError = result;
       LOG.warn(
-          "Cannot set the CPU affinity of the executor, so requests take longer at light load: {}. Allow sched_setaffinity, or set executor-affinity no.",
+          "Cannot set the CPU affinity of a thread, so requests take longer at light load: {}."
+              + " Allow sched_setaffinity, or set executor-affinity no.",
           SystemCall.describe(result));
     }
     return result == 0;

@@ -1,4 +1,4 @@
-/** How the executor sleeps, and on which core it is woken (decision 0009). */
+/** On which core the executor and the journal are woken (decision 0009). */
 @NullMarked
 package dev.millrace.engine.handoff;
 

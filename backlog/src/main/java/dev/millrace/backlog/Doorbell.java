@@ -1,8 +1,6 @@
-package dev.millrace.engine.handoff;
+package dev.millrace.backlog;
 
-import dev.millrace.backlog.Environment;
-import dev.millrace.backlog.SystemCall;
-import dev.millrace.engine.handoff.Kernel.Calls;
+import dev.millrace.backlog.ThreadCalls.Linked;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -51,7 +49,7 @@ public final class Doorbell {
   public Doorbell(Environment environment) {
     this(
         environment,
-        Kernel.IS_KNOWN && environment.hasKernelThreads() ? Mechanism.FUTEX : Mechanism.PARK);
+        ThreadCalls.IS_KNOWN && environment.hasKernelThreads() ? Mechanism.FUTEX : Mechanism.PARK);
   }
 
   Doorbell(Environment environment, Mechanism mechanism) {
@@ -120,6 +118,7 @@ public final class Doorbell {
   }
 
   private void futex(int operation, int value, long timeoutAddress) {
-    Calls.SYSCALL.call(errno, Kernel.FUTEX, state.address(), operation, value, timeoutAddress, 0);
+    Linked.SYSCALL.call(
+        errno, ThreadCalls.FUTEX, state.address(), operation, value, timeoutAddress, 0);
   }
 }

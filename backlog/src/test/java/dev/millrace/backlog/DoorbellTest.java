@@ -1,10 +1,9 @@
-package dev.millrace.engine.handoff;
+package dev.millrace.backlog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.millrace.backlog.Environment;
-import dev.millrace.engine.handoff.Doorbell.Mechanism;
+import dev.millrace.backlog.Doorbell.Mechanism;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
