@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,16 +46,16 @@ final class BackgroundSync {
   private void runScheduled() {
     // Clear the flag before the cycle collects requests, so a later request schedules a new cycle.
     scheduled.set(false);
-    runCycle(() -> false);
+    runCycle();
   }
 
-  /** Completes the running cycle and a new one, unless the condition holds between two steps. */
-  private void runCycle(BooleanSupplier isEnough) {
+  /** Completes the running cycle and a new one. */
+  private void runCycle() {
     boolean hasPlanned = false;
     while (true) {
       stepLock.lock();
       try {
-        if (closed || failure != null || isEnough.getAsBoolean()) {
+        if (closed || failure != null) {
           return;
         }
         if (!syncer.hasSteps()) {
@@ -77,12 +76,7 @@ final class BackgroundSync {
 
   /** Runs a sync cycle on the calling thread, so that all pending requests are done on return. */
   void complete() throws IOException {
-    completeUntil(() -> false);
-  }
-
-  /** Like {@link #complete}, but returns as soon as the condition holds after a step. */
-  void completeUntil(BooleanSupplier isEnough) throws IOException {
-    runCycle(isEnough);
+    runCycle();
     throwIfFailed();
   }
 

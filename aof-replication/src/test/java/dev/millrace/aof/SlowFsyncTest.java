@@ -12,6 +12,7 @@ import dev.millrace.backlog.Check;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.StreamEvent;
 import dev.millrace.backlog.StreamRing;
+import dev.millrace.backlog.SystemEnvironment;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
 /** Simulates very slow fsyncs: the journal's sync thread runs only when the test allows it. */
 class SlowFsyncTest {
   private static final long SECOND_NANOS = 1_000_000_000L;
+  private static final int SEGMENT_BYTES = 1 << 20;
 
   private final MemoryStore store = new MemoryStore();
   private final MemoryLedger ledger = new MemoryLedger(List.of());
@@ -38,9 +40,41 @@ class SlowFsyncTest {
   private final List<Long> durable = new ArrayList<>();
   private final Journal journal;
   private long nanos;
+  private long pausedNanos;
+
+  /** The sync thread runs once the journal has paused for this long in total. */
+  private long diskResumesNanos = 600 * SECOND_NANOS;
 
   SlowFsyncTest() throws IOException {
-    log = LogFixture.open(store, ledger, LogFixture.OPTIONS);
+    Environment environment =
+        new SystemEnvironment() {
+          @Override
+          public void parkNanos(long pause) {
+            nanos += pause;
+            pausedNanos += pause;
+            if (pausedNanos >= diskResumesNanos) {
+              runPendingFsyncs();
+            }
+          }
+
+          @Override
+          public long nanoTime() {
+            return nanos;
+          }
+        };
+    LogOptions usual = LogFixture.OPTIONS;
+    log =
+        LogFixture.open(
+            store,
+            ledger,
+            new LogOptions(
+                usual.name(),
+                SEGMENT_BYTES,
+                usual.retentionBytes(),
+                usual.retentionMillis(),
+                usual.fsync(),
+                usual.basesKept(),
+                environment));
     journal =
         new Journal(
             log, backlog, durable::add, (state, why) -> {}, () -> nanos, cycles::add, cycles::add);
@@ -177,31 +211,65 @@ class SlowFsyncTest {
   }
 
   @Test
-  void l7_shouldBlockWhenTooManySegmentsAwaitFsync() throws Exception {
-    fill(Journal.UNSYNCED_SEGMENTS_MAX + 1);
-    assertThat(log.fsyncs().count()).isZero();
+  void aBurstShouldNotBeSlowedDown() throws Exception {
+    fill(WritePace.FREE_SEGMENTS);
 
-    control(JournalControl.ROLL);
-
-    assertThat(log.fsyncs().count()).isOne();
-    runPendingFsyncs();
-    assertThat(log.durableOffset()).isEqualTo(stream.end());
+    assertThat(pausedNanos).isZero();
+    assertThat(journal.stuckNanos()).isZero();
   }
 
   @Test
-  void l7_beyondThatLimitEachNewSegmentShouldWaitForOneFsync() throws Exception {
-    fill(Journal.UNSYNCED_SEGMENTS_MAX + 2);
+  void beyondABurstTheJournalShouldPauseButLeaveTheFsyncsToTheOtherThread() throws Exception {
+    fill(20);
     int before = store.syncs;
 
-    fill(5);
+    for (int i = 0; i < 3; i++) {
+      append(stream.add(TestStream.command("SET", "k", "v".repeat(SEGMENT_BYTES / 10))));
+    }
 
-    assertThat(store.syncs - before).isEqualTo(5);
+    assertThat(pausedNanos).isBetween(SECOND_NANOS / 10, SECOND_NANOS);
+    assertThat(store.syncs).isEqualTo(before);
+    assertThat(journal.stuckNanos()).as("a disk that hangs").isGreaterThan(5 * SECOND_NANOS);
+    runPendingFsyncs();
+    assertThat(journal.stuckNanos()).isZero();
+  }
+
+  @Test
+  void l7_atTheLimitTheJournalShouldWaitForTheDisk() throws Exception {
+    diskResumesNanos = 10 * SECOND_NANOS;
+    fill(WritePace.LAG_SEGMENTS_MAX);
+    assertThat(log.fsyncs().count()).isZero();
+
+    fill(1);
+
+    assertThat(log.fsyncs().count()).isGreaterThanOrEqualTo(WritePace.LAG_SEGMENTS_MAX);
+  }
+
+  @Test
+  void l7_theDurableOffsetShouldFollowTheFsyncsWithinOneBatch() throws Exception {
+    fill(WritePace.LAG_SEGMENTS_MAX);
+    List<Long> unreported = new ArrayList<>();
+    store.syncFails =
+        name -> {
+          long reported =
+              log.segments().stream()
+                  .filter(each -> each.range().end() <= log.durableOffset())
+                  .count();
+          return !unreported.add(log.fsyncs().count() - reported);
+        };
+
+    runPendingFsyncs();
+
+    assertThat(unreported).allMatch(count -> count + WritePace.LAG_SEGMENTS_MAX + 1 < 32);
   }
 
   @Test
   void l2_anFsyncedSegmentShouldSurviveAPowerCutBeforeItIsListed() throws Exception {
-    fill(Journal.UNSYNCED_SEGMENTS_MAX + 5);
-    long fsynced = log.segments().get(3).range().end();
+    fill(5);
+    String third = log.segments().get(3).name().fileName();
+    store.syncFails = third::equals;
+    runPendingFsyncs();
+    long fsynced = log.segments().get(2).range().end();
 
     for (int seed = 0; seed < 20; seed++) {
       MemoryStore disk = store.afterPowerCut(new SplittableRandom(seed));
@@ -220,19 +288,6 @@ class SlowFsyncTest {
     runPendingFsyncs();
 
     assertThat(store.writeBacks).containsExactly(2L << 20, 2L << 20);
-  }
-
-  @Test
-  @Tag("slow")
-  void l7_aLargeSegmentShouldLetTheJournalGoOnWhileItIsWrittenBack() throws Exception {
-    append(stream.add(TestStream.command("SET", "k", "v".repeat(4 << 20))));
-    int before = store.syncs;
-
-    fill(Journal.UNSYNCED_SEGMENTS_MAX + 1);
-
-    assertThat(store.syncs).isEqualTo(before);
-    fill(1);
-    assertThat(store.syncs).isGreaterThan(before);
   }
 
   @Test

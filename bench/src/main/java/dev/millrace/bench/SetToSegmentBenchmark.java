@@ -36,7 +36,7 @@ public class SetToSegmentBenchmark extends Microbenchmark {
     request =
         RequestWriter.encode(
             StandardCharsets.US_ASCII, List.of("SET", "key", "v".repeat(valueBytes), "EX", "300"));
-    server = new ServerInProcess("--aof-write-before-reply", "yes", "--warm-up", "no");
+    server = new ServerInProcess("--warm-up", "no");
     socket = new Socket(InetAddress.getLoopbackAddress(), server.port());
     socket.setTcpNoDelay(true);
   }

@@ -83,10 +83,6 @@ final class SlowVolume extends ReplicationCommand {
     try (ThrottledVolume volume = new ThrottledVolume(compiler)) {
       for (Contender contender : lineup.all()) {
         measure(contender, volume);
-        if (lineup.ours().contains(contender)) {
-          String title = contender.title() + ", aof-write-before-reply yes";
-          measure(contender.with(title, List.of("--aof-write-before-reply", "yes")), volume);
-        }
       }
     }
   }
@@ -192,10 +188,10 @@ final class SlowVolume extends ReplicationCommand {
   protected String report() {
     String heading =
         format(
-            "Every fsync takes %.1f s longer%s. %d writers offer %,.0f SETs/s of %,d bytes to %,d keys"
-                + " in pipelines of %d, and one reader sends %d GETs/s. Each server is killed after"
-                + " %s s. Latency is measured from each request's"
-                + " scheduled time. Settings: each server's defaults, with appendonly yes%s.",
+            "Every fsync takes %.1f s longer%s. %d writers offer %,.0f SETs/s of %,d bytes to %,d"
+                + " keys in pipelines of %d, and one reader sends %d GETs/s. Each server is killed"
+                + " after %s s. Latency is measured from each request's scheduled time. Settings:"
+                + " each server's defaults, with appendonly yes%s.",
             fsyncSeconds,
             volumeMegabytes > 0
                 ? format(", and files are written at %,.1f MB/s", volumeMegabytes)

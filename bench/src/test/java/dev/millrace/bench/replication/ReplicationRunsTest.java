@@ -248,13 +248,13 @@ class ReplicationRunsTest {
     // writing them to the AOF.
     Map<String, Map<String, String>> table = run(SHORT_PEAK + " --volume-megabytes 1");
     String lost = "acknowledged writes lost by each kill -9";
-    Map<String, String> strict = column(table, "Millrace, aof-write-before-reply yes");
-    assertThat(strict).containsEntry(lost, "0");
-    assertThat(number(strict, "acknowledged values, MB/s")).isLessThan(1.3);
+    Map<String, String> ours = column(table, MILLRACE);
+    assertThat(ours).containsEntry(lost, "0");
+    assertThat(number(ours, "acknowledged values, MB/s")).isLessThan(1.3);
     String redis =
         table.keySet().stream().filter(title -> title.startsWith(REDIS)).findAny().orElseThrow();
     assertThat(number(column(table, redis), lost)).isPositive();
-    assertThat(table).hasSize(3);
+    assertThat(table).hasSize(2);
     for (Map<String, String> each : table.values()) {
       assertThat(number(each, "delayed fsyncs")).isPositive();
       assertThat(number(each, "written to the volume, MB/s")).isLessThanOrEqualTo(1.1);

@@ -29,7 +29,8 @@ public final class Client {
   private enum Seen {
     NOTHING,
     CHANNELS,
-    KEYS
+    KEYS,
+    WRITES
   }
 
   private enum Stage {
@@ -76,7 +77,7 @@ public final class Client {
   private int repliesHeld;
 
   private long writtenOffset;
-  private boolean tookOverKey;
+  private long awaitedOffset;
   private boolean executing;
   private boolean runsScript;
   private @Nullable Object replica;
@@ -368,7 +369,28 @@ public final class Client {
   }
 
   public void sawData(boolean value) {
-    seen = value ? Seen.KEYS : Seen.NOTHING;
+    seen = !value ? Seen.NOTHING : seen == Seen.WRITES ? seen : Seen.KEYS;
+  }
+
+  /** Records that the client has run a write command, itself or in a script. */
+  public void ranWrite() {
+    seen = Seen.WRITES;
+  }
+
+  /** Returns whether {@link #ranWrite} was called since the last call of this method. */
+  public boolean takeRanWrite() {
+    boolean ranWrite = seen == Seen.WRITES;
+    seen = ranWrite ? Seen.KEYS : seen;
+    return ranWrite;
+  }
+
+  /** The offset that the replies of the current batch follow to the AOF; 0 without a write. */
+  public long awaitedOffset() {
+    return awaitedOffset;
+  }
+
+  public void awaitedOffset(long offset) {
+    awaitedOffset = offset;
   }
 
   /**
@@ -382,7 +404,7 @@ public final class Client {
 
   /** Like {@link #sawData}, but false if the client has only {@link #published} messages. */
   public boolean sawKeys() {
-    return seen == Seen.KEYS;
+    return seen == Seen.KEYS || seen == Seen.WRITES;
   }
 
   /** Whether the unsent output contains a push message, such as a Pub/Sub message. */
@@ -411,15 +433,6 @@ public final class Client {
   /** Records the replication offset after a write by this client. */
   public void wroteUpTo(long offset) {
     this.writtenOffset = offset;
-  }
-
-  /** Whether the unsent replies acknowledge a RESTORE, whose sender may then delete the key. */
-  public boolean tookOverKey() {
-    return tookOverKey;
-  }
-
-  public void tookOverKey(boolean value) {
-    tookOverKey = value;
   }
 
   /** Whether blocking commands must return immediately, as inside EXEC. */

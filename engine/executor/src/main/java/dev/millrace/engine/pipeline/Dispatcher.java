@@ -22,6 +22,7 @@ import dev.millrace.engine.memory.MemoryRefusedError;
 import dev.millrace.engine.pipeline.Gatekeeper.Context;
 import dev.millrace.engine.protocol.Request;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -335,6 +336,7 @@ public final class Dispatcher implements AutoCloseable {
     long errorsBefore = client.reply().errors();
     long replyMark = client.reply().bytesPending();
     long edits = internalErrors.edits();
+    int effectsBefore = effects.count();
     long allocated = garbage.allocationMark();
     try {
       handler.run(call);
@@ -347,9 +349,21 @@ public final class Dispatcher implements AutoCloseable {
       streams.failed(client, request, command, error);
     }
     call.replyBytes(client.reply().bytesPending() - replyMark);
+    if (countsAsWrite(client, command, effects.count() > effectsBefore)) {
+      // In a script, the current client is its caller.
+      Objects.requireNonNullElse(call.current(), client).ranWrite();
+    }
     call.end();
     garbage.payForAllocations(allocated);
     return failed;
+  }
+
+  /** A command that waits for a key has acknowledged nothing, unless it has changed something. */
+  private boolean countsAsWrite(Client client, Command command, boolean hasEffects) {
+    if (call.changes() > 0) {
+      return !command.has(CommandFlag.READONLY);
+    }
+    return command.isWrite() && (hasEffects || !(client.blocker() instanceof KeyWait));
   }
 
   /** Notifies the observers that a command has finished. */

@@ -180,7 +180,7 @@ public final class ExecutorLoop implements Runnable {
   }
 
   private long nextWake(long now, boolean room) {
-    long nextTick = gate.order().nextCheck(ticks.dueNanos());
+    long nextTick = ticks.dueNanos();
     long slicePauseNanos = slices.pauseNanos();
     if (slicePauseNanos >= 0) {
       return now + Math.min(slicePauseNanos, FINE_TICK_NANOS);

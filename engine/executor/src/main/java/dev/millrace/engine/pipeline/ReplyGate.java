@@ -13,8 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Holds each reply until all earlier writes are safe. Depending on the settings, safe means fsynced
  * ({@code appendfsync always}) or committed (synchronous replication). Without voters, a reply then
- * takes its place in the {@link ReplyOrder}. The reply to RESTORE first waits for its write to the
- * AOF, because MIGRATE deletes the only other copy of the key when that reply arrives.
+ * takes its place in the {@link ReplyOrder}.
  *
  * <p>Replies to reads are held too, because they may expose an unsafe write. Commands that read no
  * data, such as PING and INFO, never wait for the disk. On a follower, a linearizable read waits
@@ -39,7 +38,6 @@ public final class ReplyGate {
   private static final class Held {
     long offset = Long.MIN_VALUE;
     long ownWrite;
-    boolean awaitsAof;
     long ticket = Reads.NO_TICKET;
     long bytes;
     @Nullable Client client;
@@ -61,21 +59,21 @@ public final class ReplyGate {
   }
 
   private final ReplyOrder order;
+  private final ReplicationStream stream;
   private final LongSupplier durableOffset;
   private final CommitOffset commit;
   private final ArrayDeque<Held> held = new ArrayDeque<>();
   private final ArrayDeque<Held> spare = new ArrayDeque<>();
   private Until until = Until.NOW;
 
-  /** The end of the replication stream, which a full sync can put before a held reply's write. */
-  private long endOffset;
-
   /**
    * Creates a gate that initially does not wait for the disk.
    *
    * @param durableOffset the offset up to which the AOF is fsynced
    */
-  public ReplyGate(ReplyOrder order, LongSupplier durableOffset, CommitOffset commit) {
+  public ReplyGate(
+      ReplyOrder order, ReplicationStream stream, LongSupplier durableOffset, CommitOffset commit) {
+    this.stream = stream;
     this.commit = commit;
     this.order = order;
     this.durableOffset = durableOffset;
@@ -126,25 +124,24 @@ public final class ReplyGate {
     boolean sawData = client.sawData();
     boolean sawKeys = client.sawKeys();
     boolean gotMessage = client.gotMessage();
-    boolean tookOverKey = client.tookOverKey();
+    if (client.takeRanWrite() && !commit.isSynchronous()) {
+      client.awaitedOffset(awaitedWrite(client));
+    }
+    // An offset beyond the end is from before a full sync.
+    long ownWrite = client.awaitedOffset() <= offset ? client.awaitedOffset() : 0;
     client.gotMessage(false);
-    client.tookOverKey(false);
     // Remember that the client has read data until its whole request batch has run. A command may
     // read data now, then wait, and reply only in a later executor loop iteration.
-    client.sawData(sawData && completes == null);
+    if (completes != null) {
+      client.sawData(false);
+      client.awaitedOffset(0);
+    }
     Connection connection = client.connection();
     if (connection == null) {
       return;
     }
-    // An offset beyond the end is from before a full sync.
-    long ownWrite =
-        sawData && !commit.isSynchronous() && client.writtenOffset() <= offset
-            ? client.writtenOffset()
-            : 0;
     long ticket = sawKeys ? commit.reads().ticketFor(offset) : Reads.NO_TICKET;
-    boolean awaitsAof = tookOverKey && order.lacks(ownWrite);
     if (ticket == Reads.NO_TICKET
-        && !awaitsAof
         && maySend(client, sawData, offset)
         && !(gotMessage && holdsMessage(offset))) {
       order.beforeReply(connection, ownWrite);
@@ -154,7 +151,6 @@ public final class ReplyGate {
     Held entry = spare.isEmpty() ? new Held() : spare.pop();
     entry.offset = offset;
     entry.ownWrite = ownWrite;
-    entry.awaitsAof = awaitsAof;
     entry.ticket = ticket;
     entry.client = client;
     entry.first = client.reply().take();
@@ -164,6 +160,15 @@ public final class ReplyGate {
     entry.completes = completes;
     entry.closeAfter = client.isClosing();
     held.add(entry);
+  }
+
+  /**
+   * The offset that the reply to a write command waits for. It covers other clients' writes too: a
+   * retry that changes nothing, such as a second SADD, acknowledges what the first has done.
+   */
+  private long awaitedWrite(Client client) {
+    long own = client.writtenOffset() <= stream.offset() ? client.writtenOffset() : 0;
+    return stream.isFollowing() ? own : Math.max(own, stream.writesEnd());
   }
 
   /**
@@ -198,25 +203,16 @@ public final class ReplyGate {
     long safe = safeOffset();
     long ticket = commit.reads().confirmedTicket();
     for (Held entry = held.peek();
-        entry != null && entry.maySend(safe, ticket) && !isUnwritten(entry);
+        entry != null && entry.maySend(safe, ticket);
         entry = held.peek()) {
       held.poll();
       Connection connection = connectionOf(entry);
       connection.addHeldBytes(-entry.bytes);
-      order.beforeReply(connection, entry.ownWrite);
+      // A full sync can put the end of the stream before the write.
+      order.beforeReply(connection, Math.min(entry.ownWrite, stream.offset()));
       connection.send(entry.first, entry.completes, entry.closeAfter);
       recycle(entry);
     }
-  }
-
-  private boolean isUnwritten(Held entry) {
-    return entry.awaitsAof && order.lacks(Math.min(entry.ownWrite, endOffset));
-  }
-
-  /** Called once the replication stream is published up to {@code end}. */
-  void published(long end) {
-    endOffset = end;
-    order.published(end);
   }
 
   public ReplyOrder order() {

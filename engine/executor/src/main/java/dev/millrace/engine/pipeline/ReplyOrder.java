@@ -1,37 +1,22 @@
 package dev.millrace.engine.pipeline;
 
-import dev.millrace.backlog.Environment;
+import dev.millrace.engine.command.Client;
+import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.config.PersistenceSettings;
-import dev.millrace.engine.config.PersistenceSettings.WriteBeforeReply;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.net.HeldReplies;
-import java.util.concurrent.TimeUnit;
 
 /**
- * Keeps Redis's order for a write: the AOF, then the replicas' sockets, then the reply ({@code
- * aof-write-before-reply}).
+ * Keeps Redis's order for a write: the AOF, then the sockets of the replicas that keep up, then the
+ * reply ({@code aof-write-before-reply}, decision 0027).
  *
- * <p>Replicas are sent only what is in the AOF, so waiting for their sockets gives the whole order.
- * Under {@code auto} that wait must not turn a slow disk into slow replies, so it is suspended
- * while writes take more than {@value #LATE_MILLIS} ms to get there. Only {@code yes} waits for the
- * AOF itself, however long that takes. Under {@code auto} the reply to RESTORE does too ({@link
- * #lacks}).
- *
- * <p>Owned by: executor thread; any thread may call {@link #advanced}.
+ * <p>Owned by: executor thread; any thread may call {@link #advanced} and {@link #isWaitingForAof}.
  */
 public final class ReplyOrder {
-  static final long LATE_MILLIS = 8;
-  private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(LATE_MILLIS);
-
-  /** How long no write must have been late before replies wait again. */
-  static final long RECOVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-
-  private static final long NOT_WATCHING = -1;
-
   /** The AOF that a write reaches first. */
   public interface Aof {
-    /** Whether a restart would load the AOF. */
-    boolean isReadAtStart();
+    /** Whether clients' writes belong in an AOF that a restart loads, now or after its base. */
+    boolean takesWrites();
 
     /** The offset up to which the AOF, which must exist, is written. Any thread. */
     long writtenOffset();
@@ -45,38 +30,33 @@ public final class ReplyOrder {
      */
     long handedOffset();
 
-    /** Sends the published stream without delay, because replies are waiting. */
+    /** Sends them what need not wait for the AOF without delay, because replies are waiting. */
     default void hurry() {}
   }
 
+  /** What the reply to a write waits for. */
+  private enum Awaited {
+    NOTHING,
+    REPLICAS,
+    AOF_AND_REPLICAS
+  }
+
   private final PersistenceSettings settings;
-  private final Environment environment;
+  private final Clients clients;
   private final Aof aof;
-  private final RequestRing requests;
+  private final Runnable wakeJournal;
   private final HeldReplies held = new HeldReplies(this::reachedOffset);
   private Recipients recipients = () -> Long.MAX_VALUE;
 
-  // What replies wait for now. Read by the threads that release them.
-  private volatile boolean awaitsAof;
-  private volatile boolean awaitsRecipients;
-
-  /** Whether the {@link ReplyGate} holds a reply until the next write to the AOF. */
-  private volatile boolean isGateWaiting;
-
-  // One write at a time is timed on its way to the sockets.
-  private long watchedOffset = NOT_WATCHING;
-  private long watchedSinceNanos;
-  private long lateNanos;
-  private long latestWrite = NOT_WATCHING;
+  // Read by the threads that release replies.
+  private volatile Awaited awaited = Awaited.NOTHING;
 
   /** Creates the order for a server without replicas. */
-  public ReplyOrder(
-      PersistenceSettings settings, Environment environment, Aof aof, RequestRing requests) {
+  public ReplyOrder(PersistenceSettings settings, Clients clients, Aof aof, Runnable wakeJournal) {
     this.settings = settings;
-    this.environment = environment;
+    this.clients = clients;
     this.aof = aof;
-    this.requests = requests;
-    this.lateNanos = environment.nanoTime() - RECOVERY_NANOS;
+    this.wakeJournal = wakeJournal;
   }
 
   /** Sets the replicas' side. Only during startup. */
@@ -84,99 +64,80 @@ public final class ReplyOrder {
     recipients = value;
   }
 
-  /** Whether writes go to a replica before they are acknowledged, unless they are late. */
+  /** Whether writes go to a replica before they are acknowledged. */
   public boolean hasRecipients() {
-    return setting() != WriteBeforeReply.NO && recipients.handedOffset() != Long.MAX_VALUE;
+    return settings.writesBeforeReply() && recipients.handedOffset() != Long.MAX_VALUE;
   }
 
   /** Sends the replies that may leave, after a write to the AOF or to a replica's socket. */
   public void advanced() {
     held.release();
-    if (isGateWaiting) {
-      isGateWaiting = false;
-      requests.wake();
-    }
+  }
+
+  /** Whether replies are held, and the AOF is among what they wait for. Any thread. */
+  public boolean isWaitingForAof() {
+    return awaited == Awaited.AOF_AND_REPLICAS && !held.isEmpty();
   }
 
   /**
-   * Whether the reply to a RESTORE that ends at {@code offset} must still wait for the AOF. If so,
-   * the next write to the AOF wakes the executor. The {@link ReplyGate} holds that reply, because
-   * here a slow disk would delay the replies of all clients behind it.
+   * Closes the connections whose replies are still held, and returns their number. Their writes
+   * have run, so an error would invite a second execution.
    */
-  boolean lacks(long offset) {
-    if (setting() != WriteBeforeReply.AUTO || !aof.isReadAtStart()) {
-      return false;
+  public int disconnectWaiting() {
+    held.release();
+    int closed = 0;
+    for (Client client : clients.all()) {
+      Connection connection = client.connection();
+      if (connection != null && connection.hasHeldReplies()) {
+        connection.close();
+        closed++;
+      }
     }
-    // Set first, or a write right after the comparison would wake no thread.
-    isGateWaiting = true;
-    return offset > aof.writtenOffset();
-  }
-
-  private WriteBeforeReply setting() {
-    return settings.aofWriteBeforeReply.value();
+    held.release();
+    return closed;
   }
 
   private long reachedOffset() {
-    return Math.min(
-        awaitsAof ? aof.writtenOffset() : Long.MAX_VALUE,
-        awaitsRecipients ? recipients.handedOffset() : Long.MAX_VALUE);
+    return switch (awaited) {
+      case NOTHING -> Long.MAX_VALUE;
+      case REPLICAS -> recipients.handedOffset();
+      case AOF_AND_REPLICAS -> Math.min(aof.writtenOffset(), recipients.handedOffset());
+    };
   }
 
   /** Decides what replies wait for. Call before they are sent. */
   void update() {
-    boolean isGuaranteed = setting() == WriteBeforeReply.YES;
-    boolean file = isGuaranteed && aof.isReadAtStart();
-    boolean hasRecipients = hasRecipients();
-    if (!hasRecipients || recipients.handedOffset() >= watchedOffset) {
-      watchedOffset = NOT_WATCHING;
+    Awaited next =
+        !settings.writesBeforeReply()
+            ? Awaited.NOTHING
+            : aof.takesWrites() ? Awaited.AOF_AND_REPLICAS : Awaited.REPLICAS;
+    if (next != awaited) {
+      awaited = next;
     }
-    boolean sockets = hasRecipients && (isPrompt(environment.nanoTime()) || isGuaranteed);
-    if (file != awaitsAof || sockets != awaitsRecipients) {
-      awaitsAof = file;
-      awaitsRecipients = sockets;
-    }
-  }
-
-  private boolean isPrompt(long nowNanos) {
-    if (watchedOffset != NOT_WATCHING && nowNanos - watchedSinceNanos >= LATE_NANOS) {
-      lateNanos = nowNanos;
-    }
-    return nowNanos - lateNanos >= RECOVERY_NANOS;
   }
 
   /**
    * Holds a connection's next reply, if necessary, for its client's write that ends at {@code
-   * offset}.
+   * offset}, which is 0 if there was none.
    */
   void beforeReply(Connection connection, long offset) {
-    latestWrite = Math.max(latestWrite, offset);
-    connection.holdNext(held, offset > reachedOffset() ? offset : 0);
+    connection.holdNext(held, offset > 0 && offset > reachedOffset() ? offset : 0);
   }
 
-  /**
-   * Called once the replication stream is published up to {@code end}, after the replies to those
-   * writes.
-   */
-  void published(long end) {
-    // A full sync can restart the stream at a lower offset.
-    latestWrite = Math.min(latestWrite, end);
-    if (watchedOffset == NOT_WATCHING
-        && hasRecipients()
-        && latestWrite > recipients.handedOffset()) {
-      watchedOffset = latestWrite;
-      watchedSinceNanos = environment.nanoTime();
-    }
-    if (!held.isEmpty() || isGateWaiting) {
-      recipients.hurry();
-      held.release();
+  /** Called between the replies to a round's writes and the publication of those writes. */
+  void publishing() {
+    if (isWaitingForAof()) {
+      wakeJournal.run();
     }
   }
 
-  /**
-   * The time by which {@link #update} must be called again, or {@code nanos} if that is earlier.
-   */
-  long nextCheck(long nanos) {
-    long due = watchedSinceNanos + LATE_NANOS;
-    return watchedOffset != NOT_WATCHING && due - lateNanos > 0 && due - nanos < 0 ? due : nanos;
+  /** Called once the replication stream is published. */
+  void published() {
+    if (held.isEmpty()) {
+      return;
+    }
+    // The journal may have written everything before the replies were added.
+    held.release();
+    recipients.hurry();
   }
 }

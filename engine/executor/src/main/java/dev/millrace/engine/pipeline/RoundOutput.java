@@ -48,11 +48,12 @@ final class RoundOutput {
         send(withOutput.get(i), offset);
       }
       withOutput.clear();
+      gate.order().publishing();
     } finally {
       // Even after an internal error, the journal must get every write that was acknowledged.
       stream.publish();
     }
-    gate.published(stream.offset());
+    gate.order().published();
   }
 
   private void send(Client client, long offset) {

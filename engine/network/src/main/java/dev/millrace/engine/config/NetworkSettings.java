@@ -95,7 +95,7 @@ public final class NetworkSettings {
     ioThreads = declare.integer("io-threads", 1, 1, 128, IMMUTABLE);
     ioThreadsDoReads = declare.bool("io-threads-do-reads", false, IMMUTABLE);
     ioTransport = declare.choice("io-transport", IoTransport.AUTO);
-    ioPollTime = declare.integer("io-poll-time", 100, 0, 10_000);
+    ioPollTime = declare.integer("io-poll-time", 200, 0, 10_000);
     executorAffinity = declare.bool("executor-affinity", true);
   }
 }

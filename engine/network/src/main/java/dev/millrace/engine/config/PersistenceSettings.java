@@ -36,9 +36,9 @@ public final class PersistenceSettings {
     NO
   }
 
-  /** When the reply to a write waits for the AOF write. */
+  /** Whether the reply to a write waits for the AOF write. */
   public enum WriteBeforeReply {
-    /** While a replica keeps up, and the disk does too. */
+    /** The same as {@link #YES}. */
     AUTO,
     YES,
     NO
@@ -264,5 +264,10 @@ public final class PersistenceSettings {
       throw new ConfigException(FileErrors.cause(invalid));
     }
     throw new ConfigException("No such file or directory");
+  }
+
+  /** Whether a write is acknowledged only once it is in the AOF. */
+  public boolean writesBeforeReply() {
+    return aofWriteBeforeReply.value() != WriteBeforeReply.NO;
   }
 }

@@ -309,17 +309,17 @@ public final class Connection implements ReplySink {
     }
     long awaited = awaitedOffset;
     awaitedOffset = 0;
-    boolean followsHeld = hasHeldReplies();
-    // The end of a batch or of the connection must not overtake a held reply either.
+    boolean isHeld = awaited > 0 || hasHeldReplies();
+    // The end of a batch or of the connection waits too, even if there is no reply to send.
     ReplyBuffer reply =
-        first == null && followsHeld && (completes != null || closeAfter)
+        first == null && isHeld && (completes != null || closeAfter)
             ? ReplyBuffer.mark(() -> {})
             : first;
     if (reply != null) {
       outstanding.addAndGet(reply.chainMemoryBytes());
       replyBytes += reply.chainBytes();
       reply.addressTo(this, completes, closeAfter);
-      if (awaited > 0 || followsHeld) {
+      if (isHeld) {
         reply.awaitedOffset(awaited);
         repliesHeld.incrementAndGet();
         Objects.requireNonNull(heldIn).add(reply);
@@ -418,8 +418,7 @@ public final class Connection implements ReplySink {
    * not reading its replies. Logs the reason.
    */
   public void closeForInputLimit() {
-    closing = true;
-    mailbox.run(() -> intake.closeForInputLimit("behind replies that it does not read"));
+    closeBy(() -> intake.closeForInputLimit("behind replies that it does not read"));
   }
 
   /**
@@ -427,8 +426,14 @@ public final class Connection implements ReplySink {
    * afterwards.
    */
   public void close() {
+    closeBy(intake::closeNow);
+  }
+
+  private void closeBy(Runnable action) {
+    mailbox.offer(action);
+    // Only now, or a held reply could reach the event loop ahead of the close, and be sent.
     closing = true;
-    mailbox.run(intake::closeNow);
+    mailbox.wake();
   }
 
   /**

@@ -59,11 +59,7 @@ public final class HeldReplies {
   }
 
   private void sendReached() {
-    // Read the offset anew for each reply: it can fall, and the reply may be newer than the last
-    // reading.
-    for (ReplyBuffer reply = queue.peek();
-        reply != null && reply.awaitedOffset() <= reachedOffset.getAsLong();
-        reply = queue.peek()) {
+    for (ReplyBuffer reply = queue.peek(); reply != null && mayLeave(reply); reply = queue.peek()) {
       queue.remove();
       LoopMailbox mailbox = ((Connection) reply.sink()).sendHeld(reply);
       if (!toWake.contains(mailbox)) {
@@ -73,5 +69,15 @@ public final class HeldReplies {
     while (!toWake.isEmpty()) {
       toWake.removeLast().wake();
     }
+  }
+
+  /** The event loop drops the replies of a connection that has been closed, and frees its batch. */
+  private boolean mayLeave(ReplyBuffer reply) {
+    Connection connection = (Connection) reply.sink();
+    // Read the offset for each reply: it can fall, and the reply may be newer than the last
+    // reading.
+    return reply.awaitedOffset() <= reachedOffset.getAsLong()
+        || connection.isClosing()
+        || !connection.isOpen();
   }
 }

@@ -79,6 +79,8 @@ public final class AofLifeCycle implements AofDurability, ReplyOrder.Aof {
   /** Why the last attempt to replace the AOF failed; empty once a journal runs again. */
   private String changeFailure = "";
 
+  private Runnable beforeRestart = () -> {};
+
   // Read by the journal's thread too.
   private volatile Purpose purpose = Purpose.NONE;
 
@@ -181,8 +183,25 @@ public final class AofLifeCycle implements AofDurability, ReplyOrder.Aof {
   }
 
   @Override
+  public boolean takesWrites() {
+    // Also before the first base, which another thread completes at any moment.
+    return isNeededByClients() && state != LogState.STARTING;
+  }
+
+  /** Whether a restart would load the AOF. */
   public boolean isReadAtStart() {
-    return isNeededByClients() && state != LogState.STARTING && aof.require().isRecoverable();
+    return takesWrites() && aof.require().isRecoverable();
+  }
+
+  /** Whether the journal waits for a base: for its space, or for the new AOF of a promotion. */
+  boolean isHeldUpByBase() {
+    Journal journal = aof.journal();
+    return !isFailing() && (!state.hasJournal() || (journal != null && journal.isPausedForBase()));
+  }
+
+  /** Sets what runs before the stream restarts at an unrelated offset. Only during startup. */
+  void beforeRestart(Runnable action) {
+    beforeRestart = action;
   }
 
   @Override
@@ -217,7 +236,12 @@ public final class AofLifeCycle implements AofDurability, ReplyOrder.Aof {
 
   @Override
   public long writtenOffset() {
-    return Math.min(aof.require().writtenOffset(), switchedAt);
+    long written = aof.require().writtenOffset();
+    Journal journal = aof.journal();
+    // During a switch, the files may already be those of another history.
+    return switchedAt == Long.MAX_VALUE || journal == null
+        ? written
+        : Math.min(written, journal.endOffset());
   }
 
   /**
@@ -421,6 +445,7 @@ public final class AofLifeCycle implements AofDurability, ReplyOrder.Aof {
      * @param database the database selected at that offset
      */
     public void restartStream(long at, int database) {
+      beforeRestart.run();
       hold.close();
       stream.restartAt(at, database);
       switchedAt = Long.MAX_VALUE;

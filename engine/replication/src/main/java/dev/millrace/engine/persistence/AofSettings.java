@@ -42,9 +42,7 @@ public final class AofSettings {
     if (fsync(settings) == FsyncPolicy.ALWAYS) {
       return ReplyGate.Until.DURABLE;
     }
-    return settings.aofWriteBeforeReply.value() == PersistenceSettings.WriteBeforeReply.YES
-        ? ReplyGate.Until.WRITTEN
-        : ReplyGate.Until.NOW;
+    return settings.writesBeforeReply() ? ReplyGate.Until.WRITTEN : ReplyGate.Until.NOW;
   }
 
   /** The current write and retention options of the AOF. */

@@ -53,6 +53,8 @@ public final class CurrentAof implements EventHandler<StreamEvent<JournalControl
 
   // Journal thread only.
   private @Nullable Journal caughtUp;
+  private Runnable atThreadStart = () -> {};
+  private Runnable atThreadEnd = () -> {};
 
   // Guarded by this.
   private @Nullable Pace pace;
@@ -311,8 +313,20 @@ public final class CurrentAof implements EventHandler<StreamEvent<JournalControl
     }
   }
 
+  /** Sets the first and the last action of the journal thread. Call before it starts. */
+  void onJournalThread(Runnable first, Runnable last) {
+    atThreadStart = first;
+    atThreadEnd = last;
+  }
+
+  @Override
+  public void onStart() {
+    atThreadStart.run();
+  }
+
   @Override
   public void onShutdown() {
+    atThreadEnd.run();
     Journal writer = journal;
     if (writer != null) {
       writer.onShutdown();

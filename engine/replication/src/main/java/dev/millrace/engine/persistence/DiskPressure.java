@@ -9,9 +9,9 @@ import java.util.function.LongSupplier;
  * Decides when to stall client writes because the disk is behind, and counts the stalls and their
  * duration.
  *
- * <p>A write is acknowledged before it is written to the AOF, so a process crash can lose recent
- * writes. New writes stall once the oldest unwritten one is {@value #UNWRITTEN_MILLIS_MAX} ms old.
- * That limits the loss however slow the disk is (decision 0027).
+ * <p>A stall begins once the oldest unwritten write is {@value #UNWRITTEN_MILLIS_MAX} ms old. By
+ * default, writers then wait for their replies. Otherwise they wait before their next write, which
+ * limits what a crash can lose under {@code aof-write-before-reply no} (decision 0027).
  *
  * <p>Owned by: executor thread.
  */
@@ -43,6 +43,9 @@ final class DiskPressure implements BackPressure {
     default boolean isFailing() {
       return false;
     }
+
+    /** Whether each writer waits for the journal anyway, because its reply does. */
+    boolean repliesPaceWriters();
 
     /**
      * Whether the replication backlog and any running snapshot have buffer space for more writes.
@@ -93,7 +96,7 @@ final class DiskPressure implements BackPressure {
       progress.awaitWrites(false);
     }
     held = next;
-    return next;
+    return next == Held.DATA_WRITES && progress.repliesPaceWriters() ? Held.NOTHING : next;
   }
 
   private boolean isJournalLate(long nowNanos) {

@@ -68,32 +68,41 @@ final class DiskWatch implements Periodic {
     long fsyncNanos = log.fsyncs().currentNanos();
     if (slowFsync.check(fsyncNanos >= SLOW_FSYNC_NANOS, nowMillis)) {
       LOG.warn(
-          "Asynchronous AOF fsync is taking too long (disk is busy?): {} ms so far, the previous one took {} ms."
-              + " The durable offset lags by {} bytes and {} ms, which a power failure would lose.",
+          "Asynchronous AOF fsync is taking too long (disk is busy?): {} ms so far, the previous"
+              + " one took {} ms. The durable offset lags by {} bytes and {} ms, which a power"
+              + " failure would lose.",
           millis(fsyncNanos),
           millis(log.fsyncs().lastNanos()),
           lagBytes(log.durableOffset()),
           lagMillis);
     }
-    long stallNanos = pressure.currentStallNanos();
+    long stallNanos = currentStallNanos();
     if (!stall.check(stallNanos >= LONG_STALL_NANOS, nowMillis)) {
       return;
     }
     Journal journal = store.log().journal();
     if (journal != null && journal.isPausedForBase()) {
       LOG.warn(
-          "A rewrite needs the last free space of the AOF's volume: writers have been waiting for {} ms,"
-              + " while other commands are served. Use a larger volume, or raise snapshot-max-rate if it is set.",
+          "A rewrite needs the last free space of the AOF's volume: writers have been waiting for"
+              + " {} ms, while other commands are served. Use a larger volume, or raise"
+              + " snapshot-max-rate if it is set.",
           millis(stallNanos));
     } else {
       LOG.warn(
-          "The disk is not keeping up: writers have been waiting for {} ms, while other commands are served."
-              + " The last fsync took {} ms, and the durable offset lags by {} bytes and {} ms.",
+          "The disk is not keeping up: writers have been waiting for {} ms, while other commands"
+              + " are served. The last fsync took {} ms, and the durable offset lags by {} bytes"
+              + " and {} ms.",
           millis(stallNanos),
           millis(log.fsyncs().lastNanos()),
           lagBytes(log.durableOffset()),
           lagMillis);
     }
+  }
+
+  /** Writers only slow down while fsyncs hang, so the time since the disk last moved counts too. */
+  private long currentStallNanos() {
+    Journal journal = store.log().journal();
+    return Math.max(pressure.currentStallNanos(), journal == null ? 0 : journal.stuckNanos());
   }
 
   private long durableLagMillis(SegmentedLog log) {
@@ -114,8 +123,7 @@ final class DiskWatch implements Periodic {
   DiskStatus status() {
     SegmentedLog log = store.log().log();
     DiskStatus.Stalls stalls =
-        new DiskStatus.Stalls(
-            pressure.stalls(), pressure.currentStallNanos(), pressure.totalStallNanos());
+        new DiskStatus.Stalls(pressure.stalls(), currentStallNanos(), pressure.totalStallNanos());
     if (log == null) {
       return new DiskStatus(0, 0, 0, DiskStatus.Fsyncs.NONE, stalls, 0, false, 0);
     }

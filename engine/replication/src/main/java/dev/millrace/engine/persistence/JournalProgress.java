@@ -1,11 +1,15 @@
 package dev.millrace.engine.persistence;
 
+import dev.millrace.engine.pipeline.CommitOffset;
+import dev.millrace.engine.pipeline.ReplyGate;
+
 /**
  * Tells {@link DiskPressure} how far AOF writes lag behind the replication stream.
  *
  * <p>Owned by: executor thread.
  */
-record JournalProgress(StreamStore store, AofLifeCycle lifeCycle, Snapshots snapshots)
+record JournalProgress(
+    StreamStore store, AofLifeCycle lifeCycle, Snapshots snapshots, CommitOffset commit)
     implements DiskPressure.Progress {
   @Override
   public long appendedOffset() {
@@ -20,6 +24,13 @@ record JournalProgress(StreamStore store, AofLifeCycle lifeCycle, Snapshots snap
   @Override
   public boolean isFailing() {
     return lifeCycle.isFailing();
+  }
+
+  @Override
+  public boolean repliesPaceWriters() {
+    return store.repliesWait() == ReplyGate.Until.WRITTEN
+        && !commit.isSynchronous()
+        && !lifeCycle.isHeldUpByBase();
   }
 
   @Override

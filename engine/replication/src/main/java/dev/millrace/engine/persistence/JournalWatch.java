@@ -1,16 +1,17 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.FailureListener;
+import dev.millrace.aof.FsyncPolicy;
 import dev.millrace.aof.JournalState;
 import dev.millrace.engine.config.PersistenceSettings;
-import dev.millrace.engine.pipeline.ReplyGate;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Reacts to state changes of the AOF writer (the journal). Wakes the executor to recheck whether
- * writes can proceed. Stops the server if a failure breaks the configured durability guarantee.
+ * writes can proceed. Stops the server at a failure under {@code appendfsync always}, as Redis
+ * does.
  *
  * <p>Threads: journal thread.
  */
@@ -42,17 +43,14 @@ final class JournalWatch implements FailureListener {
   @Override
   public void onStateChange(JournalState state, String why) {
     wake.run();
-    ReplyGate.Until until = AofSettings.replyPolicy(settings);
     if (state == JournalState.FAILED
-        && until != ReplyGate.Until.NOW
+        && AofSettings.fsync(settings) == FsyncPolicy.ALWAYS
         && isNeededByClients.getAsBoolean()) {
       // Replies are waiting for their writes to reach the disk, which can no longer happen. Exit,
       // so that those writes are never acknowledged.
       LOG.error(
-          "Can't recover from AOF write error when {} ({}). Exiting...",
-          until == ReplyGate.Until.DURABLE
-              ? "the AOF fsync policy is 'always'"
-              : "aof-write-before-reply is yes",
+          "Can't recover from AOF write error when the AOF fsync policy is 'always' ({})."
+              + " Exiting...",
           why);
       onFatal.run();
     }

@@ -4,6 +4,7 @@ import dev.millrace.engine.admin.info.DiskStatus;
 import dev.millrace.engine.admin.info.PersistenceStatus;
 import dev.millrace.engine.config.PersistenceSettings;
 import dev.millrace.engine.core.Dataset;
+import dev.millrace.engine.pipeline.ReplyGate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -152,6 +153,15 @@ final class PersistenceFacts implements PersistenceStatus {
   @Override
   public boolean lastAofWriteOk() {
     return !lifeCycle.isFailing();
+  }
+
+  @Override
+  public boolean isCrashSafe() {
+    return AofSettings.replyPolicy(settings) != ReplyGate.Until.NOW
+        && lifeCycle.isReadAtStart()
+        && !lifeCycle.hasFailed()
+        && !log.require().checks().needsRepair()
+        && !dataset.keyspace.hasLocalWrites();
   }
 
   @Override

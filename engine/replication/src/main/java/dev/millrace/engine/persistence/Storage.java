@@ -58,6 +58,8 @@ public final class Storage implements StorageAtShutdown {
   private final CatchUpPressure catchUpPressure;
   private final DiskWatch diskWatch;
   private final ReplyGate gate;
+  private final ReplyDeadline replyDeadline;
+  private final JournalHandOff handOff;
   private final WriteTimes writeTimes;
   private final ReplacedDatasets replacedDatasets;
   private final ForeignDumps dumps;
@@ -152,14 +154,20 @@ public final class Storage implements StorageAtShutdown {
     compression = new BackgroundCompression(environment, config.persistence, aof);
 
     pressure =
-        new DiskPressure(new JournalProgress(store, lifeCycle, snapshots), environment::nanoTime);
+        new DiskPressure(
+            new JournalProgress(store, lifeCycle, snapshots, core.commit()), environment::nanoTime);
     catchUp = new CatchUp(core.condition().age(), environment::nanoTime, bounds.blockBytes());
     rewrites = newRewrites();
     catchUpPressure = new CatchUpPressure(store, snapshots, rewrites);
     writeTimes = new WriteTimes(environment, store, dataset.clock, requests::submit);
     diskWatch = new DiskWatch(store, pressure);
-    ReplyOrder order = new ReplyOrder(config.persistence, environment, lifeCycle, requests);
-    gate = new ReplyGate(order, lifeCycle::acknowledgeableOffset, core.commit());
+    handOff =
+        new JournalHandOff(
+            store, () -> config.network.executorAffinity.value() && requests.isLoadLight());
+    ReplyOrder order = new ReplyOrder(config.persistence, core.clients(), lifeCycle, handOff::wake);
+    gate = new ReplyGate(order, store.stream(), lifeCycle::acknowledgeableOffset, core.commit());
+    replyDeadline = new ReplyDeadline(order, lifeCycle, snapshots);
+    lifeCycle.beforeRestart(replyDeadline::aofReplaced);
   }
 
   private Rewrites newRewrites() {
@@ -392,9 +400,18 @@ public final class Storage implements StorageAtShutdown {
     return replacedDatasets;
   }
 
-  /** The job that warns of a slow disk. */
+  /** The job that warns of a slow disk, and ends the wait of replies for one that is stuck. */
   public Periodic diskWatch() {
-    return diskWatch;
+    return nowMillis -> {
+      diskWatch.tick(nowMillis);
+      replyDeadline.tick(nowMillis);
+      handOff.tick(nowMillis);
+    };
+  }
+
+  /** Waits briefly for the replies that wait for the AOF. Any thread except the executor. */
+  public void awaitHeldReplies() throws InterruptedException {
+    replyDeadline.awaitHeld(environment);
   }
 
   /** Resets the counters, for CONFIG RESETSTAT. */

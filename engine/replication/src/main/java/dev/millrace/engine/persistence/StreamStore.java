@@ -140,6 +140,14 @@ public final class StreamStore {
     paceJournal();
   }
 
+  Pace journalPace() {
+    return journalPace;
+  }
+
+  ReplyGate.Until repliesWait() {
+    return repliesWait;
+  }
+
   /**
    * Limits how long the journal thread may delay an AOF write. Replicas receive data only after it
    * is in the AOF, so the delay adds to their lag.
@@ -151,13 +159,13 @@ public final class StreamStore {
     }
   }
 
-  /** Wakes the journal, because a client is waiting for replicas. Any thread. */
+  /** Wakes the journal, because a client is waiting for it. Any thread. */
   public void wakeJournal() {
     journalPace.wakeUp();
   }
 
   private void paceJournal() {
-    long lingerNanos = repliesWait == ReplyGate.Until.NOW ? JOURNAL_LINGER_NANOS : 0;
+    long lingerNanos = repliesWait == ReplyGate.Until.DURABLE ? 0 : JOURNAL_LINGER_NANOS;
     log.pacedBy(journalPace, Math.min(lingerNanos, replicasLingerNanos));
   }
 

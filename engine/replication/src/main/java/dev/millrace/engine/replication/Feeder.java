@@ -108,8 +108,6 @@ public final class Feeder
   public void hurry() {
     if (limit() == Long.MAX_VALUE) {
       feed();
-    } else {
-      wakeJournal.run();
     }
   }
 

@@ -20,6 +20,7 @@ class DiskPressureTest {
     long written;
     boolean room = true;
     boolean awaited;
+    boolean repliesWait;
 
     @Override
     public long appendedOffset() {
@@ -29,6 +30,11 @@ class DiskPressureTest {
     @Override
     public long writtenOffset() {
       return written;
+    }
+
+    @Override
+    public boolean repliesPaceWriters() {
+      return repliesWait;
     }
 
     @Override
@@ -101,8 +107,19 @@ class DiskPressureTest {
   }
 
   @Test
+  void writersThatWaitForTheirRepliesShouldCountAsAStallButNotBePaused() {
+    disk.repliesWait = true;
+    write();
+    now += 20 * MILLI;
+
+    assertThat(pressure.held(now)).isEqualTo(Held.NOTHING);
+    assertThat(pressure.stalls()).isOne();
+  }
+
+  @Test
   void l7_shouldStallAllWritesWhileBuffersAreFull() {
     disk.room = false;
+    disk.repliesWait = true;
 
     assertThat(pressure.held(now)).isEqualTo(Held.ALL_WRITES);
   }

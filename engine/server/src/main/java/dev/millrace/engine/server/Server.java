@@ -281,6 +281,7 @@ public final class Server {
     // the next steps need.
     loading.abandon();
     core.scripts().engine().signalShutdown();
+    storage.awaitHeldReplies();
     subsystems.listeners().network().stop();
     subsystems.plugins().stop();
     subsystems.following().stop();

@@ -3,8 +3,6 @@ package dev.millrace.engine.integration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.millrace.engine.simulation.machine.Simulated;
-import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.RespClient;
 import java.nio.charset.StandardCharsets;
@@ -45,8 +43,6 @@ class ReplyOrderTest {
                 transport,
                 "--io-threads",
                 threads,
-                "--aof-write-before-reply",
-                "yes",
                 "--repl-ping-replica-period",
                 "3600");
         RespClient replica = attachReplica(master)) {
@@ -66,9 +62,7 @@ class ReplyOrderTest {
   @ParameterizedTest
   @ValueSource(ints = {100_000, 1_200_000})
   void aReplicaThatDoesNotReadShouldHoldUpNoReply(int valueBytes) {
-    try (InProcessServer master =
-            InProcessServer.start(
-                "--aof-write-before-reply", "yes", "--repl-backlog-size", "64mb");
+    try (InProcessServer master = InProcessServer.start("--repl-backlog-size", "64mb");
         RespClient _ = attachReplica(master)) {
       String value = "v".repeat(valueBytes);
       for (int i = 0; i < 30_000_000 / valueBytes; i++) {
@@ -76,25 +70,6 @@ class ReplyOrderTest {
       }
       assertThat(master.infoNumber("replication", "connected_slaves")).isEqualTo(1);
     }
-  }
-
-  @Test
-  @Simulated
-  void underYesAReplyShouldFollowTheReplicaAlsoWhileTheAofLacksItsFirstBase() {
-    SimulatedServer master = SimulatedServer.start("appendonly no", "aof-write-before-reply yes");
-    SimulatedServer replica = SimulatedServer.start();
-    master.client().text("SET", "first", "v");
-    replica.follow(master);
-    SimulatedServer.sleepMillis(2000);
-    master.client().text("CONFIG", "SET", "rdb-key-save-delay", 10_000_000, "appendonly", "yes");
-    SimulatedServer.sleepMillis(1000);
-    master.disk.device().hangAfter(0);
-
-    master.client().text("SET", "k", "acknowledged");
-    SimulatedServer.sleepMillis(20);
-
-    assertThat(replica.client().text("GET", "k")).isEqualTo("acknowledged");
-    master.disk.device().repair();
   }
 
   @Test

@@ -87,7 +87,7 @@ class StalledDiskTest {
     RespClient other = server.client();
     RespClient writer = closedLater(server.connect());
     BaseDraft stall = stall();
-    assertThat(writer.text("INCR", "n")).isEqualTo("1");
+    closedLater(server.connect()).send("INCR", "n");
     awaitStall(other);
 
     writer.send("INCR", "n");
@@ -113,7 +113,7 @@ class StalledDiskTest {
     InProcessServer server = start();
     RespClient other = server.client();
     BaseDraft stall = stall();
-    other.text("SET", "first", "acknowledged");
+    closedLater(server.connect()).send("SET", "first", "v");
     awaitStall(other);
     try (RespClient disconnecting = server.connect()) {
       disconnecting.send("INCR", "n");
@@ -128,7 +128,7 @@ class StalledDiskTest {
     stall.close();
 
     await().pollInSameThread().until(() -> "2".equals(other.text("GET", "n")));
-    await().pollInSameThread().until(() -> field(other, "connected_clients") == 1);
+    await().pollInSameThread().until(() -> field(other, "connected_clients") == 2);
   }
 
   @Test
@@ -141,7 +141,7 @@ class StalledDiskTest {
     transaction.text("MULTI");
     transaction.text("INCR", "n");
     BaseDraft stall = stall();
-    other.text("SET", "first", "acknowledged");
+    closedLater(server.connect()).send("SET", "first", "v");
     awaitStall(other);
 
     transaction.send("EXEC");
@@ -154,8 +154,8 @@ class StalledDiskTest {
   }
 
   @Test
-  void repliesShouldWaitForTheAofIfWriteBeforeReplyIsEnabled() throws IOException {
-    InProcessServer server = start("--aof-write-before-reply", "yes");
+  void repliesShouldWaitForTheAof() throws IOException {
+    InProcessServer server = start();
     RespClient other = server.client();
     RespClient writer = closedLater(server.connect());
     BaseDraft stall = stall();
@@ -193,7 +193,7 @@ class StalledDiskTest {
 
   @Test
   void shouldNotApplyTheIdleTimeoutWhileAReplyWaitsForTheDisk() throws IOException {
-    InProcessServer server = start("--aof-write-before-reply", "yes");
+    InProcessServer server = start();
     RespClient other = server.client();
     RespClient writer = closedLater(server.connect());
     BaseDraft stall = stall();

@@ -8,7 +8,6 @@ import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.RespClient;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 class ReplyGateTest {
@@ -66,27 +65,6 @@ class ReplyGateTest {
 
   @Simulated
   @Test
-  void aReplyShouldWaitOnlyBrieflyForAReplicaWhileTheDiskHangs() {
-    try (SimulatedServer master = SimulatedServer.start();
-        SimulatedServer replica = SimulatedServer.start()) {
-      replica.follow(master);
-      master.client().call("SET", "k", "before");
-      sleepMillis(2_000);
-      master.disk.device().hangAfter(0);
-
-      master.client().send("SET", "k", "v");
-      sleepMillis(ReplyOrder.LATE_MILLIS / 2);
-      assertThat(master.client().hasInput()).isFalse();
-      sleepMillis(2 * ReplyOrder.LATE_MILLIS);
-      assertThat(master.client().hasInput()).isTrue();
-
-      master.disk.device().repair();
-      assertThat(master.client().readWire()).isEqualTo("+OK\r\n");
-    }
-  }
-
-  @Simulated
-  @Test
   void aClientWhoseReplyWasHeldShouldNotWaitForTheFsyncWithALaterPing() {
     SimulatedServer server = SimulatedServer.start("appendfsync always");
     server.client().call("SET", "k", "v");
@@ -98,22 +76,6 @@ class ReplyGateTest {
     sleepMillis(10);
 
     assertThat(server.client().hasInput()).isTrue();
-  }
-
-  @Simulated
-  @Test
-  void aClientThatHasRestoredAKeyShouldNotWaitForTheAofWithALaterWrite() {
-    SimulatedServer server = SimulatedServer.start();
-    server.client().call("SET", "k", "v");
-    Object payload = Objects.requireNonNull(server.client().call("DUMP", "k"));
-    server.client().call("RESTORE", "copy", 0, payload);
-    server.disk.device().hangAfter(0);
-
-    server.client().send("SET", "k", "later");
-    sleepMillis(10);
-
-    assertThat(server.client().hasInput()).isTrue();
-    server.disk.device().repair();
   }
 
   @Simulated
@@ -161,7 +123,6 @@ class ReplyGateTest {
     // With several event loops, nothing else orders the two sockets.
     SimulatedServer master = SimulatedServer.start("io-threads 3", "repl-ping-replica-period 3600");
     master.client().call("SET", "k", "v");
-    Object payload = Objects.requireNonNull(master.client().call("DUMP", "k"));
     RespClient replica = master.connect();
     replica.call("REPLCONF", "listening-port", 1);
     replica.call("PSYNC", master.infoField("replication", "master_replid"), master.offset() + 1);
@@ -169,7 +130,7 @@ class ReplyGateTest {
     sleepMillis(100);
 
     for (int i = 0; i < 100; i++) {
-      master.client().call("RESTORE", "copy", 0, payload, "REPLACE");
+      master.client().call("SET", "k", i);
 
       assertThat(replica.hasInput()).isTrue();
       while (replica.hasInput()) {

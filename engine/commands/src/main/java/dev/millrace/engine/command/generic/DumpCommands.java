@@ -30,7 +30,6 @@ import dev.millrace.engine.value.ValueFormatException;
 import dev.millrace.engine.value.ValueLoader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -199,8 +198,6 @@ final class DumpCommands implements CommandGroup {
     call.notify(KeyspaceEvents.NEW, "new", 1);
     call.notify(KeyspaceEvents.GENERIC, "restore", 1);
     Overwrites.after(call, 1, before);
-    // In a script, the current client is its caller.
-    Objects.requireNonNullElse(call.current(), call.client()).tookOverKey(true);
     call.reply().ok();
     boolean rewritten = downgradePayload(call, entry);
     if (rewritten || (expireAt != Database.NO_EXPIRY && !absolute)) {

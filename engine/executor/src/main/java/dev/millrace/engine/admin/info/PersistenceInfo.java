@@ -79,6 +79,7 @@ public record PersistenceInfo(
       out.field("aof_current_fsync_microseconds", disk.fsyncs().currentNanos() / 1000);
       out.field("aof_durable_lag_bytes", disk.unsyncedBytes());
       out.field("aof_durable_lag_milliseconds", disk.durableLagMillis());
+      out.field("aof_crash_safe", status.isCrashSafe());
       out.field("aof_bad_files", disk.badFiles());
       out.field("aof_needs_repair", disk.needsRepair());
       out.field("aof_doubtful_commands", disk.doubtfulCommands());

@@ -70,6 +70,9 @@ public interface PersistenceStatus {
   /** Whether the AOF is accepting writes. */
   boolean lastAofWriteOk();
 
+  /** Whether a start after a crash of the process would find every acknowledged write. */
+  boolean isCrashSafe();
+
   /**
    * The AOF bytes that a restart would read: the newest base snapshot and the segments after it.
    */

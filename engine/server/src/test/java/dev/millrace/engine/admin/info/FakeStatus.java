@@ -320,6 +320,11 @@ public final class FakeStatus
   public void writeAofFields(InfoWriter out) {}
 
   @Override
+  public boolean isCrashSafe() {
+    return true;
+  }
+
+  @Override
   public DiskStatus disk() {
     return new DiskStatus(
         0, 0, 0, DiskStatus.Fsyncs.NONE, new DiskStatus.Stalls(0, 0, 0), 0, false, 0);

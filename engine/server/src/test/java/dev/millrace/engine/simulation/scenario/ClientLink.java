@@ -23,7 +23,9 @@ final class ClientLink implements Tap {
   private static final Pattern SIDE_EFFECT = commands("DEL|UNLINK|HDEL|PUBLISH|PFCOUNT|MULTI|EXEC");
 
   /** Requests that write even if they have no other effects than those. */
-  private static final Pattern DELETION = commands(".*DEL|UNLINK|H?PEXPIRE|H?GETEX|EXEC|EVAL");
+  private static final Pattern DELETION = commands(".*DEL|UNLINK|H?PEXPIRE|H?GETEX|EVAL");
+
+  private static final Pattern EXEC = commands("EXEC");
 
   private static final Pattern NOT_EXECUTED = Pattern.compile("-|\\+QUEUED|\\*-1");
 
@@ -49,6 +51,7 @@ final class ClientLink implements Tap {
   private long producedBytes;
   private long sentBytes;
   private boolean isClientSlow;
+  private boolean hasQueuedDeletion;
   private @Nullable Write lastWrite;
 
   ClientLink(SimulatedSocket socket, Consumer<Write> onReply, WaitRules waits) {
@@ -100,10 +103,13 @@ final class ClientLink implements Tap {
 
   private void replied(String reply, long end) {
     String request = requests.remove();
+    boolean deletes =
+        DELETION.matcher(request).lookingAt()
+            || (hasQueuedDeletion && EXEC.matcher(request).lookingAt());
+    hasQueuedDeletion = reply.startsWith("+QUEUED") && (hasQueuedDeletion || deletes);
     SortedMap<Long, Pending> answered = unanswered.headMap(end, true);
     for (Pending each : answered.values()) {
-      if (each.isWrite
-          || (DELETION.matcher(request).lookingAt() && !NOT_EXECUTED.matcher(reply).lookingAt())) {
+      if (each.isWrite || (deletes && !NOT_EXECUTED.matcher(reply).lookingAt())) {
         lastWrite = each.write;
         onReply.accept(each.write);
       }

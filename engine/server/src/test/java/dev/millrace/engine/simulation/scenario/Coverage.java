@@ -27,6 +27,7 @@ final class Coverage {
     WRITE_STALL("write_stalls"),
     OUTPUT_LIMIT("overcoming of output buffer limits"),
     // ReplyRules records these two directly.
+    REPLY_AFTER_DISK_FAULT,
     REPLY_DESPITE_HUNG_DISK,
     REPLY_DESPITE_FULL_LINK,
 

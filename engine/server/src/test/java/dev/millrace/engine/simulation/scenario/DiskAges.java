@@ -84,7 +84,8 @@ final class DiskAges {
 
   /**
    * Checks that a slow disk applies backpressure: the server must not run client writes while its
-   * AOF lags by more than 10 ms. Called for each propagated write.
+   * AOF lags by more than 10 ms, unless it is their replies that wait for the write. Called for
+   * each propagated write.
    */
   void wrote(byte[] effect) {
     // Compute the offset that the AOF must have reached. The server checked its AOF lag at some
@@ -94,6 +95,9 @@ final class DiskAges {
     String head = new String(effect, 0, Math.min(effect.length, 24), StandardCharsets.ISO_8859_1);
     if (due > knownWritten
         && member.settings.is("appendonly", "yes")
+        && (member.settings.is("aof-write-before-reply", "no")
+            || member.settings.is("appendfsync", "always"))
+        && !member.events.within(Duration.ofMillis(250), RECONFIGURATION)
         && CLIENT_WRITE.matcher(head).lookingAt()
         && tally.shouldRun(Check.UNWRITTEN_AGE, skipReason(Duration.ZERO))) {
       knownWritten = AofFiles.of(member).writtenOffset();

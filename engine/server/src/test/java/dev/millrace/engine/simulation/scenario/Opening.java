@@ -21,9 +21,7 @@ record Opening(World world, Deployment deployment, Coverage coverage, Draw draw)
     Settings master = deployment.master().settings;
     if (replicas.size() == 2 && draw.oneIn(4)) {
       promoteInChain(replicas.getFirst(), replicas.getLast(), operator, ending);
-    } else if (master.is("aof-write-before-reply", "auto")
-        && !master.is("appendfsync", "always")
-        && draw.oneIn(2)) {
+    } else if (!master.is("appendfsync", "always") && draw.oneIn(2)) {
       world.sleep(SYNC_TIME);
       faults.hangMasterAtWrite();
     } else if (draw.oneIn(5)) {

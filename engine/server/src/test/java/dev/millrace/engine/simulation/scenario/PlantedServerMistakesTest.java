@@ -84,19 +84,21 @@ class PlantedServerMistakesTest {
         DEFAULT_SEEDS,
         new Mutation("engine.pipeline.ReplyGate", "maySend", CLIENT_NEVER_WROTE)),
     REPLIES_DO_NOT_WAIT_FOR_THE_AOF(
-        "under yes before the AOF",
+        "under (auto|yes) before the AOF",
         DEFAULT_SEEDS,
         new Mutation("engine.persistence.AofLifeCycle", "writtenOffset", NO_LIMIT)),
-    AUTO_WAITS_ONLY_FOR_REPLICAS(
-        "under auto before the AOF",
+    REPLICAS_DO_NOT_WAIT_FOR_THE_AOF(
+        "sends a replica what the AOF does not have",
         DEFAULT_SEEDS,
         new Mutation("engine.persistence.AofLifeCycle", "sendableOffset", NO_LIMIT)),
     REPLIES_DO_NOT_WAIT_FOR_REPLICAS(
         "before the replica's socket",
         DEFAULT_SEEDS,
         new Mutation("engine.replication.ReplicaSender", "precedeReplies", CodeBuilder::return_)),
-    AUTO_WAITS_FOR_A_HUNG_DISK(
-        "holds a reply", SEEDS_MAX, new Mutation("engine.pipeline.ReplyOrder", "isPrompt", TRUE)),
+    REPLIES_WAIT_FOR_A_HUNG_DISK_UNDER_NO(
+        "holds a reply",
+        SEEDS_MAX,
+        new Mutation("engine.config.PersistenceSettings", "writesBeforeReply", TRUE)),
     A_DEMOTION_DROPS_THE_END_OF_THE_STREAM(
         "withholds an acknowledged write",
         DEFAULT_SEEDS,

@@ -6,13 +6,9 @@ import dev.millrace.aof.zstd.Envelope;
 import dev.millrace.engine.simulation.machine.SimulatedSocket;
 import dev.millrace.engine.simulation.machine.Tap;
 import dev.millrace.engine.simulation.machine.World;
-import dev.millrace.engine.simulation.scenario.ClientLink.Write;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.Arrays;
-import java.util.Queue;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
@@ -29,7 +25,6 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaLink implements Tap {
   private static final Pattern ACK = Pattern.compile("\nACK\r\n\\$\\d+\r\n(\\d+)\r\n");
   private static final Pattern PSYNC = Pattern.compile("\nPSYNC\r\n(?:.+\r\n){3}(\\d+)\r\n");
-  private static final long LATE_NANOS = Duration.ofMillis(8).toNanos();
   private static final long NEVER = Long.MAX_VALUE;
 
   private enum Format {
@@ -47,9 +42,7 @@ final class ReplicaLink implements Tap {
   private final SimulatedSocket socket;
   private final LongSupplier streamEnd;
   private final Consumer<ReplicaLink> onClose;
-  private final Queue<Write> unsent = new ArrayDeque<>();
   private long caughtUpNanos = NEVER;
-  private long lateNanos = Long.MIN_VALUE;
   private long sentOffset;
   private long requestedOffset;
   private long resumedOffset;
@@ -111,29 +104,6 @@ final class ReplicaLink implements Tap {
     return Math.max(acknowledgedOffset(), resumedOffset);
   }
 
-  void executed(Write write) {
-    if (caughtUpNanos != NEVER) {
-      unsent.add(write);
-    }
-  }
-
-  /** Whether a write has been on its way to this socket for 8 ms, at any moment since that time. */
-  boolean wasLateSince(long nanos) {
-    noteLateness();
-    return lateNanos >= nanos;
-  }
-
-  private void noteLateness() {
-    unsent.removeIf(write -> write.offset() <= sentOffset || caughtUpNanos == NEVER);
-    if (!unsent.isEmpty() && world.nanos() - unsent.element().executedNanos() >= LATE_NANOS) {
-      lateNanos = world.nanos();
-    }
-  }
-
-  boolean mayBeCompressed() {
-    return format != Format.PLAIN;
-  }
-
   boolean isFull() {
     return !socket.isWritable();
   }
@@ -181,7 +151,6 @@ final class ReplicaLink implements Tap {
 
   @Override
   public void wrote(ByteBuffer bytes) {
-    noteLateness();
     if (isFull()) {
       caughtUpNanos = NEVER;
     }

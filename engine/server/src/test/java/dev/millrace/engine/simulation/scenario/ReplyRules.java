@@ -30,7 +30,7 @@ final class ReplyRules {
   /** How long the master may take to notice that a replica keeps up, or that a fault has ended. */
   private static final long NOTICE_NANOS = Duration.ofMillis(250).toNanos();
 
-  /** The 8 ms that a reply may wait, and time for threads that the scheduler holds back. */
+  /** Time for a healthy disk, and for threads that the scheduler holds back. */
   private static final long HELD_NANOS_MAX = Duration.ofMillis(50).toNanos();
 
   private static final long STALL_NANOS = Duration.ofMillis(500).toNanos();
@@ -72,7 +72,6 @@ final class ReplyRules {
   }
 
   void executed(Write write) {
-    links.forEach(link -> link.executed(write));
     // Neither the disk nor a socket changes between the effects of one transaction.
     if (write.executedNanos() != executedNanos && member.settings.is("appendonly", "yes")) {
       executedNanos = write.executedNanos();
@@ -132,15 +131,10 @@ final class ReplyRules {
     }
     List<ReplicaLink> current =
         links.stream().filter(link -> link.keepsUpSince(sinceNanos)).toList();
-    boolean isAuto = member.settings.is(SETTING, "auto");
-    String excuse = isAuto ? autoExcuse(sinceNanos) : "";
-    if (!isAuto || !current.isEmpty()) {
-      checkAof(isAuto ? Check.AOF_BEFORE_AUTO_REPLY : Check.AOF_BEFORE_REPLY, write, excuse);
-    }
+    checkAof(write);
     for (ReplicaLink link : current) {
-      if (checks.tally().shouldRun(Check.REPLICA_BEFORE_REPLY, excuse)) {
-        requireSent(link, write.offset(), "replies before the replica's socket has the write");
-      }
+      checks.tally().countRun(Check.REPLICA_BEFORE_REPLY);
+      requireSent(link, write.offset(), "replies before the replica's socket has the write");
     }
     if (mayNotWait(write)) {
       countPromptReply();
@@ -159,30 +153,22 @@ final class ReplyRules {
     }
   }
 
-  private void checkAof(Check check, Write write, String excuse) {
+  private void checkAof(Write write) {
     boolean hasAof = !member.events.since(write.executedNanos(), NO_AOF, FILE_REMOVED);
     if (member.settings.is("appendonly", "yes")
-        && checks.tally().shouldRun(check, hasAof ? excuse : "a new AOF, or a removed file")) {
+        && checks
+            .tally()
+            .shouldRun(Check.AOF_BEFORE_REPLY, hasAof ? "" : "a new AOF, or a removed file")) {
       long written = AofFiles.of(member).writtenOffset();
       member.require(
           written >= write.offset(),
           "replies under %s before the AOF has the write: %d < %d"
               .formatted(member.settings.get(SETTING), written, write.offset()));
+      if (world.nanos() - write.executedNanos() > HELD_NANOS_MAX
+          && member.events.since(write.executedNanos(), HUNG_DISK, TIGHT_DISK, FAILING_DISK)) {
+        checks.coverage().add(Mechanism.REPLY_AFTER_DISK_FAULT);
+      }
     }
-  }
-
-  private String autoExcuse(long sinceNanos) {
-    boolean hasAof = member.settings.is("appendonly", "yes");
-    if (hasAof && !diskExcuse(sinceNanos).isEmpty()) {
-      return diskExcuse(sinceNanos);
-    }
-    if (links.stream()
-        .noneMatch(link -> (hasAof || link.mayBeCompressed()) && link.wasLateSince(sinceNanos))) {
-      return "";
-    }
-    return member.events.since(sinceNanos, SLOW_DISK, HUNG_DISK, BRIEFLY_HUNG_DISK)
-        ? "8 ms on a slow disk"
-        : "8 ms on a healthy disk";
   }
 
   private void requireSent(ReplicaLink link, long offset, String failure) {
@@ -195,20 +181,35 @@ final class ReplyRules {
   void holds(Write write) {
     member.require(
         world.nanos() - write.executedNanos() < HELD_NANOS_MAX || !mayNotWait(write),
-        "holds a reply under auto: " + write);
+        "holds a reply without a cause: " + write);
   }
 
   private boolean mayNotWait(Write write) {
-    return member.settings.is(SETTING, "auto")
-        && !write.isFlushAll() // It waits for its RDB file.
+    return !write.isFlushAll() // It waits for its RDB file.
+        && (member.settings.is(SETTING, "no")
+            || member.settings.is("appendonly", "no")
+            || !mayAofBeLate(write))
         && !(member.settings.is("appendfsync", "always") && member.settings.is("appendonly", "yes"))
         && !member.events.since(write.executedNanos(), RECONFIGURATION, Event.LONG_TRANSACTION);
   }
 
+  private boolean mayAofBeLate(Write write) {
+    return member.events.since(
+        write.executedNanos() - SLOW_OPERATION_MAX.toNanos(),
+        SLOW_DISK,
+        HUNG_DISK,
+        BRIEFLY_HUNG_DISK,
+        TIGHT_DISK,
+        FAILING_DISK,
+        Event.AOF_ERROR,
+        Event.REPLACEMENT,
+        Event.UNSETTLED,
+        NO_AOF);
+  }
+
   private void countPromptReply() {
     checks.tally().countRun(Check.REPLY_LIVENESS);
-    if (member.disk.device().isHung()
-        && links.stream().anyMatch(link -> link.keepsUpSince(world.nanos()))) {
+    if (member.disk.device().isHung()) {
       checks.coverage().add(Mechanism.REPLY_DESPITE_HUNG_DISK);
     }
     if (links.stream().anyMatch(ReplicaLink::isFull)) {

@@ -148,14 +148,15 @@ final class Witness {
       logged.clear();
       return;
     }
-    // The master accepts no writes while its AOF lags by more than 10 ms. It has accepted this
-    // write. So writes acknowledged at least 10 ms before we sent this one are in the AOF, and must
+    // Even if replies do not wait for the AOF, the master accepts no writes while it lags by more
+    // than 10 ms. It has accepted this write. So writes acknowledged at least 10 ms before we sent
+    // this one are in the AOF, and must
     // survive SIGKILL.
     raise(Threat.KILL, loggedBefore(sentNanos - KILL_WINDOW_NANOS));
     logged.add(new Write(number, world.nanos()));
     if (master.settings.is("appendfsync", "always")) {
       durable(number);
-    } else if (master.settings.is("aof-write-before-reply", "yes")) {
+    } else if (!master.settings.is("aof-write-before-reply", "no")) {
       raise(Threat.KILL, number);
     }
   }
