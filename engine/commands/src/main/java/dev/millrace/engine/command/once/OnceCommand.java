@@ -44,6 +44,9 @@ import org.jspecify.annotations.Nullable;
  * The record is propagated atomically with the write. Any node that has the write therefore has the
  * record: a promoted replica, a restarted server, or the slot's new owner.
  *
+ * <p>A record belongs to the user and the command that made it. Their {@link Fingerprint} is in a
+ * field of its own, so that every release can read the reply.
+ *
  * <p>Memory is bounded (law L7): a session keeps the replies for its last {@value #KEPT} sequence
  * numbers, each up to {@value Records#REPLY_BYTES_MAX} bytes.
  *
@@ -67,6 +70,7 @@ public final class OnceCommand implements Deduplicating, AutoCloseable {
   private static final int NESTED = 4;
   private static final int NAME_BYTES_MAX = 128;
   private static final String LAST = "last";
+  private static final String OWNER = "by:";
 
   private static final CommandError BAD_SEQUENCE =
       new CommandError("ERR sequence must be a positive integer");
@@ -254,13 +258,16 @@ public final class OnceCommand implements Deduplicating, AutoCloseable {
     internalClient.select(client.database());
     internalClient.user(client.user());
     byte[] stored = runRead("HGET", recordsKey, Long.toString(sequence));
+    String fingerprint = Fingerprint.of(client.user(), command, original, NESTED);
     if (stored != null) {
+      requireOwner(original, command, recordsKey, sequence, fingerprint);
       reply.raw(Records.reply(stored, reply.protocol()));
       return;
     }
     if (evicts.getAsBoolean()) {
       throw new CommandError(
-          "ERR MILLRACE ONCE requires maxmemory-policy noeviction, so that deduplication records are never evicted");
+          "ERR MILLRACE ONCE requires maxmemory-policy noeviction, so that deduplication records"
+              + " are never evicted");
     }
     byte[] storedLast = runRead("HGET", recordsKey, LAST);
     long last = storedLast == null ? 0 : Records.sequence(storedLast);
@@ -291,19 +298,42 @@ public final class OnceCommand implements Deduplicating, AutoCloseable {
       // retry.
       return;
     }
-    storeRecord(recordsKey, sequence, last, recorded, session);
+    storeRecord(recordsKey, sequence, last, recorded, fingerprint, session);
+  }
+
+  private void requireOwner(
+      Request original, Command command, String recordsKey, long sequence, String fingerprint) {
+    byte[] owner = runRead("HGET", recordsKey, OWNER + sequence);
+    if (owner != null && !text(owner).equals(fingerprint)) {
+      throw new CommandError(
+          "ERR sequence number "
+              + sequence
+              + " was used for another command or by another user; this command was not executed:"
+              + " send it with a new number");
+    }
+    // Records of 0.9.0 and earlier name no owner, so their reply may come from any key.
+    if (owner == null && !internalClient.user().mayReadAllKeys(command, nested(original))) {
+      throw new CommandError(
+          "ERR a command with this sequence number was already executed, but its record names no"
+              + " user, so only a user who may read all keys gets the reply");
+    }
   }
 
   private void storeRecord(
-      String recordsKey, long sequence, long last, byte[] result, SessionId session) {
+      String recordsKey,
+      long sequence,
+      long last,
+      byte[] result,
+      String fingerprint,
+      SessionId session) {
     String number = Long.toString(sequence);
     if (sequence <= last) {
-      runWrite("HSET", recordsKey, number, result);
+      runWrite("HSET", recordsKey, number, result, OWNER + number, fingerprint);
       return;
     }
-    runWrite("HSET", recordsKey, number, result, LAST, number);
+    runWrite("HSET", recordsKey, number, result, OWNER + number, fingerprint, LAST, number);
     for (long old = Math.max(1, last - KEPT + 1); old <= Math.min(last, sequence - KEPT); old++) {
-      runWrite("HDEL", recordsKey, Long.toString(old));
+      runWrite("HDEL", recordsKey, Long.toString(old), OWNER + old);
     }
     if (last == 0) {
       runWrite("PEXPIREAT", recordsKey, Long.toString(session.beganMillis() + RECORDS_MILLIS));

@@ -71,6 +71,37 @@ class OnceCommandTest {
   }
 
   @Test
+  void anotherCommandUnderAUsedNumberShouldGetAnError() {
+    assertThat(once(1, "SET", "ab", "c")).isEqualTo("+OK");
+    assertThat(once(1, "SET", "ab", "d")).contains("was not executed");
+    assertThat(once(1, "SET", "a", "bc")).contains("was not executed");
+    assertThat(once(1, "APPEND", "ab", "c")).contains("was not executed");
+    assertThat(once(1, "set", "ab", "c")).isEqualTo("+OK");
+    assertThat(client.text("GET", "ab")).isEqualTo("c");
+  }
+
+  @Test
+  void anotherUserShouldNotGetARecordedReply() {
+    client.text("RPUSH", "list", "card");
+    client.text("ACL", "SETUSER", "app", "on", ">p", "~*", "+@all");
+    assertThat(once(1, "LPOP", "list")).endsWith("card");
+    client.text("AUTH", "app", "p");
+    assertThat(once(1, "LPOP", "list")).contains("was not executed");
+    client.text("AUTH", "default", "");
+    assertThat(once(1, "LPOP", "list")).endsWith("card");
+  }
+
+  @Test
+  void aRecordWithoutAnOwnerShouldPreventARepeatAndRevealNoOtherKey() {
+    client.text("HSET", "millrace:once:" + session, 1, ":7\r\n2", "last", 1);
+    assertThat(once(1, "INCR", "app:n")).isEqualTo(":7");
+    client.text("ACL", "SETUSER", "app", "on", ">p", "~app:*", "+@all");
+    client.text("AUTH", "app", "p");
+    assertThat(once(1, "INCR", "app:n")).contains("was already executed");
+    assertThat(client.text("EXISTS", "app:n")).isEqualTo("0");
+  }
+
+  @Test
   void anEditedRecordShouldBeReportedAsCorrupt() {
     String records = "millrace:once:" + session;
     for (String edited :
@@ -118,7 +149,7 @@ class OnceCommandTest {
     assertThat(once(5, "INCR", "n")).startsWith("-ERR sequence number 5 is too old");
     assertThat(once(6, "INCR", "n")).isEqualTo(":6");
     assertThat(client.text("HLEN", "millrace:once:" + session))
-        .isEqualTo(Integer.toString(OnceCommand.KEPT + 1));
+        .isEqualTo(Integer.toString(2 * OnceCommand.KEPT + 1));
     session = "000000000000" + session.substring(12);
     assertThat(once(1, "INCR", "n")).startsWith("-ERR session expired");
   }
