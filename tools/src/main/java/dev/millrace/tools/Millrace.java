@@ -4,6 +4,7 @@ import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.config.Release;
 import dev.millrace.engine.process.DnsCache;
 import dev.millrace.engine.process.OwnProcess;
+import dev.millrace.engine.process.ProcessList;
 import dev.millrace.engine.server.MillraceServer;
 import dev.millrace.tools.aof.AofCommands;
 import dev.millrace.tools.aof.HistoryCommand;
@@ -55,6 +56,7 @@ public final class Millrace {
     DnsCache.applyFlags();
     // The tools log only errors. A server started from here still logs according to its loglevel.
     System.setProperty(OwnProcess.QUIET, "true");
+    ProcessList.hideSecrets("password"::equals);
     // The JDK's HTTP server, which serves a backup's metrics, has no limits by default.
     System.setProperty("jdk.httpserver.maxConnections", "64");
     System.setProperty("sun.net.httpserver.maxReqTime", "10");

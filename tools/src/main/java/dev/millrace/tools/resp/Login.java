@@ -28,8 +28,7 @@ public final class Login {
   @Option(
       names = "--password",
       paramLabel = "WORD",
-      description =
-          "Password. It shows in the process list: prefer --password-file or the environment variable REDISCLI_AUTH.")
+      description = "Password. Default: the environment variable REDISCLI_AUTH.")
   private @Nullable String password;
 
   @Option(

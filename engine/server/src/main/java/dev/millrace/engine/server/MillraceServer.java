@@ -13,6 +13,7 @@ import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.process.DnsCache;
 import dev.millrace.engine.process.OwnProcess;
+import dev.millrace.engine.process.ProcessList;
 import dev.millrace.engine.warmup.WarmUp;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
@@ -62,6 +63,7 @@ public final class MillraceServer {
     ServerArguments parsed = ServerArguments.ofThisProcess(arguments);
     Plugins plugins = Plugins.load(parsed.mode());
     Config config = new Config(parsed.mode(), plugins::declare);
+    ProcessList.hideSecrets(name -> ProcessList.isSecret(config, name));
     try {
       switch (parsed.action()) {
         case VERSION -> {
