@@ -30,6 +30,9 @@ final class ShardBackup {
   private static final long LISTING_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long WAIT_REPORT_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final String COUNTED =
+      " counts this backup as a replica in WAIT, WAITAOF and min-replicas-to-write, although no"
+          + " failover can promote it: while it runs, ask for one replica more";
 
   /**
    * If the master is demoted to a replica, the backup waits for a new master for this many
@@ -44,6 +47,7 @@ final class ShardBackup {
   private final Consumer<String> report;
   private final Trouble failures;
   private final Trouble warnings;
+  private final Trouble counted;
   private final SourceAge sourceAge;
   private final SyncMode mode = new SyncMode();
   private final RetryDelay retryDelay = new RetryDelay();
@@ -59,6 +63,7 @@ final class ShardBackup {
     this.report = report;
     this.failures = new Trouble(report);
     this.warnings = new Trouble(report);
+    this.counted = new Trouble(report);
     this.sourceAge = new SourceAge(report);
   }
 
@@ -145,6 +150,9 @@ final class ShardBackup {
     try (ReplicationLink link = new ReplicationLink(server, plan.compress(), mode)) {
       refuseIfJustDemoted(server);
       Resumption resumption = findResumption(server, link.identifyMaster(warnings::report));
+      if (link.isStock()) {
+        counted.report(master + COUNTED);
+      }
       link.handshake(target.heldPart());
       long psyncNanos = System.nanoTime();
       ReplicationLink.Sync sync =

@@ -96,6 +96,16 @@ class StockBackupTest {
     }
   }
 
+  @Test
+  void theBackupSaysThatAStockMasterCountsIt() throws Exception {
+    try (RealRedis master = startSource()) {
+      CommandLineRun run =
+          CommandLineRun.of("backup", "127.0.0.1:" + master.port(), backup(), "--once");
+
+      assertThat(run.out() + run.err()).containsOnlyOnce("counts this backup as a replica in WAIT");
+    }
+  }
+
   private void backUpAndRestore(String version) throws Exception {
     List<String> commands =
         BackupPageTest.page("backup-of-redis")

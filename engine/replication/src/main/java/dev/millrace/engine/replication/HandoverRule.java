@@ -36,7 +36,7 @@ record HandoverRule(ToLongFunction<Replica> lagMillis, LongSupplier limitSeconds
   void require(List<Replica> candidates, Kind kind) {
     String refusal = null;
     for (Replica replica : candidates) {
-      if (replica.isServer() && replica.state() == Replica.State.ONLINE) {
+      if (replica.isOnlineServer()) {
         PromotionRefusal found = refusal(replica, kind);
         if (found == null) {
           return;

@@ -96,7 +96,7 @@ final class LagWatch {
 
   /** Never a backup or an import, nor a replica that has not loaded its full sync. */
   private boolean hasPriority(Replica replica) {
-    if (!replica.isServer() || replica.state() != Replica.State.ONLINE) {
+    if (!replica.isOnlineServer()) {
       return false;
     }
     long seconds = settings.minReplicasMaxLag.value();

@@ -10,8 +10,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Enforces {@code min-replicas-to-write}. As in Redis, a good replica must have contacted the
- * master within {@code min-replicas-max-lag} seconds. It must also have acknowledged every write
- * older than that limit.
+ * master within {@code min-replicas-max-lag} seconds. It must also be a server, and have
+ * acknowledged every write older than that limit.
  *
  * <p>Owned by: executor thread.
  */
@@ -22,6 +22,7 @@ public final class MinReplicas {
   private final List<Replica> attached;
   private final ToLongFunction<Replica> lagMillis;
   private final ReplicationSettings settings;
+  private final UncountedTools tools;
   private final Cooldown warning = new Cooldown(WARN_INTERVAL_MILLIS);
 
   /**
@@ -31,6 +32,7 @@ public final class MinReplicas {
    */
   MinReplicas(Replicas replicas, ToLongFunction<Replica> lagMillis, ReplicationSettings settings) {
     this.attached = replicas.attached();
+    this.tools = new UncountedTools(replicas);
     this.lagMillis = lagMillis;
     this.settings = settings;
   }
@@ -41,6 +43,7 @@ public final class MinReplicas {
       return null;
     }
     warnOfLag(nowMillis);
+    tools.warnIfNeeded("min-replicas-to-write", settings.minReplicasToWrite.value(), nowMillis);
     return "NOREPLICAS Not enough good replicas to write.";
   }
 
@@ -61,7 +64,7 @@ public final class MinReplicas {
   }
 
   private boolean isAlive(Replica replica, long nowMillis) {
-    return replica.state() == Replica.State.ONLINE
+    return replica.isOnlineServer()
         && nowMillis - replica.ackMillis() <= settings.minReplicasMaxLag.value() * 1000;
   }
 

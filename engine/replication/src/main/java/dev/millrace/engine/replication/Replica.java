@@ -434,6 +434,11 @@ public final class Replica {
     return listeningPort > 0 && listeningPort <= PORT_MAX;
   }
 
+  /** Whether this is a server that receives the stream. Only those count as copies of a write. */
+  boolean isOnlineServer() {
+    return isServer() && state == State.ONLINE;
+  }
+
   /**
    * Marks this connection as stale, because the replica seems to have reconnected. A later ACK on
    * this connection clears the mark.

@@ -210,22 +210,22 @@ public final class Replicas {
     return attached.isEmpty();
   }
 
-  /** How many replicas have acknowledged everything up to {@code offset}. */
+  /** How many servers have acknowledged everything up to {@code offset}. */
   public int acknowledged(long offset) {
     int count = 0;
     for (Replica replica : attached) {
-      if (replica.state() == Replica.State.ONLINE && replica.ackOffset() >= offset) {
+      if (replica.isOnlineServer() && replica.ackOffset() >= offset) {
         count++;
       }
     }
     return count;
   }
 
-  /** How many replicas have fsynced everything up to {@code offset}. */
+  /** How many servers have fsynced everything up to {@code offset}. */
   int durable(long offset) {
     int count = 0;
     for (Replica replica : attached) {
-      if (replica.state() == Replica.State.ONLINE && replica.durableOffset() >= offset) {
+      if (replica.isOnlineServer() && replica.durableOffset() >= offset) {
         count++;
       }
     }

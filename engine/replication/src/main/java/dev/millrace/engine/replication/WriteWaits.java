@@ -24,12 +24,14 @@ final class WriteWaits {
   private final Replicas replicas;
   private final AofDurability log;
   private final Clients clients;
+  private final UncountedTools tools;
   private final List<Wait> waits = new ArrayList<>();
   private int localWaits;
   private boolean needsAck;
 
   WriteWaits(Replicas replicas, AofDurability log, Clients clients) {
     this.replicas = replicas;
+    this.tools = new UncountedTools(replicas);
     this.log = log;
     this.clients = clients;
   }
@@ -124,6 +126,7 @@ final class WriteWaits {
 
   /** Implements WAIT. */
   void untilApplied(Call call, long wanted, long timeoutMillis) {
+    tools.warnIfNeeded("WAIT", wanted, call.serverMillis());
     begin(call, new AppliedWait(call.client(), wanted), timeoutMillis);
   }
 
@@ -137,6 +140,7 @@ final class WriteWaits {
     if (needsLocal && !log.isAppendonlyOn()) {
       throw NO_LOG;
     }
+    tools.warnIfNeeded("WAITAOF", wanted, call.serverMillis());
     begin(call, new DurableWait(call.client(), needsLocal, wanted), timeoutMillis);
   }
 

@@ -258,7 +258,7 @@ class RestartTest {
   @Test
   void anAofContainingReplconfGetackShouldLoad() throws Exception {
     try (InProcessServer server = InProcessServer.start()) {
-      try (RawReplica replica = RawReplica.psync(server.port())) {
+      try (RawReplica replica = RawReplica.psyncAsServer(server.port())) {
         server.client().text("SET", "k", "v");
         assertThat(server.client().call("WAIT", "1", "10000")).isEqualTo(1L);
         assertThat(new String(replica.stream(), StandardCharsets.US_ASCII)).contains("GETACK");

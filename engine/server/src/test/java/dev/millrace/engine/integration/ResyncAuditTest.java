@@ -122,7 +122,7 @@ class ResyncAuditTest {
       client.text("SET", "k", "v".repeat(1000));
       client.text("WAITAOF", 1, 0, 5000);
       long syncOffset = master.offset();
-      try (RawReplica replica = RawReplica.psync(master.port())) {
+      try (RawReplica replica = RawReplica.psyncAsServer(master.port())) {
         await().until(() -> master.infoField("replication", "slave0").contains("state=online"));
         assertThat(newest(client))
             .containsEntry("outcome", "full")

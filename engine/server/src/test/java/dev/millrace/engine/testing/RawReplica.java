@@ -29,7 +29,7 @@ public final class RawReplica implements AutoCloseable {
   private final ByteArrayOutputStream stream = new ByteArrayOutputStream();
   private final Thread reader;
 
-  private RawReplica(int port, boolean legacy) throws IOException {
+  private RawReplica(int port, boolean legacy, int listeningPort) throws IOException {
     socket = new Socket(InetAddress.getLoopbackAddress(), port);
     socket.setSoTimeout((int) TimeUnit.SECONDS.toMillis(CONNECT_SECONDS));
     in = new BufferedInputStream(socket.getInputStream(), 1 << 16);
@@ -38,7 +38,7 @@ public final class RawReplica implements AutoCloseable {
       send("SYNC\r\n");
       startOffset = -1;
     } else {
-      send("REPLCONF capa psync2\r\n");
+      send("REPLCONF listening-port " + listeningPort + " capa psync2\r\n");
       expect("+OK", line());
       send("PSYNC ? -1\r\n");
       String[] words = line().split(" ");
@@ -53,17 +53,22 @@ public final class RawReplica implements AutoCloseable {
 
   /** Connects with PSYNC and performs a full sync. */
   public static RawReplica psync(int port) {
-    return open(port, false);
+    return open(port, false, 0);
+  }
+
+  /** Like {@link #psync}, but announces a port, so that WAIT counts it. */
+  public static RawReplica psyncAsServer(int port) {
+    return open(port, false, 1);
   }
 
   /** Connects with SYNC and sends no ACKs, like a replica before Redis 2.8. */
   public static RawReplica sync(int port) {
-    return open(port, true);
+    return open(port, true, 0);
   }
 
-  private static RawReplica open(int port, boolean legacy) {
+  private static RawReplica open(int port, boolean legacy, int listeningPort) {
     try {
-      RawReplica replica = new RawReplica(port, legacy);
+      RawReplica replica = new RawReplica(port, legacy, listeningPort);
       replica.reader.start();
       return replica;
     } catch (IOException e) {
