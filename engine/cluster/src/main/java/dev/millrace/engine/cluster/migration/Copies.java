@@ -73,11 +73,6 @@ public final class Copies implements AutoCloseable {
     return slots.get(slot);
   }
 
-  /** Whether the slot has a key besides its marker. */
-  boolean hasKeys(int slot) {
-    return keyspace.slots().keys(slot) > (markerEntry(slot) == 0 ? 0 : 1);
-  }
-
   /** Returns all slots whose local keys are copies of another master's keys. */
   BitSet all() {
     return (BitSet) slots.clone();

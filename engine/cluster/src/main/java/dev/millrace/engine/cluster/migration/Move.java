@@ -5,6 +5,7 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.engine.cluster.migration.TargetNode.Source;
 import dev.millrace.engine.cluster.state.Handoffs;
 import dev.millrace.engine.cluster.state.Handoffs.Outcome;
+import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.following.link.LinkState;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.MasterLinkSettings;
@@ -110,9 +111,8 @@ final class Move implements Runnable {
     } else if (giveUpReason != null) {
       fail(giveUpReason);
     } else {
-      MasterLink open = follow(owner);
       try {
-        advance(owner, open);
+        advance(owner, follow(owner));
       } catch (IOException e) {
         retry(String.valueOf(e.getMessage()));
       }
@@ -132,7 +132,7 @@ final class Move implements Runnable {
   }
 
   /** Returns a link to the current owner of the slots. */
-  private MasterLink follow(Source owner) {
+  private MasterLink follow(Source owner) throws IOException {
     MasterLink open = link;
     if (owner.equals(source) && open != null) {
       String error = open.downReason();
@@ -142,20 +142,34 @@ final class Move implements Runnable {
       }
       return open;
     }
+    disconnect();
+    if (!owner.equals(source)) {
+      source = owner;
+      task.source(owner.id());
+      retries.progressed(nowMillis());
+    }
+    requireMillrace(owner.address());
+    if (!owner.stream().equals(owner.address())) {
+      requireMillrace(owner.stream());
+    }
     LOG.info(
         "Importing slots {} from {}:{}",
         task.ranges(),
         owner.stream().host(),
         owner.stream().port());
-    disconnect();
-    source = owner;
     linkError = "";
-    task.source(owner.id());
     MasterLink created = new MasterLink(owner.stream(), feed, settings, new ReplicationCounters());
     link = created;
     retries.progressed(nowMillis());
     created.start();
     return created;
+  }
+
+  /** A stock source could not reject a late claim, and would lose the writes that precede it. */
+  private void requireMillrace(ReplicaOf node) throws IOException {
+    try (SourceControl probe = new SourceControl(node, task.slots(), settings)) {
+      long _ = probe.offset();
+    }
   }
 
   private void disconnect() {
@@ -317,7 +331,8 @@ final class Move implements Runnable {
         case LOST -> throw copyAgain("the source's write pause ended before it got the request");
         case UNKNOWN ->
             fail(
-                "this node stopped leading; its successor takes the slots if the source has released them");
+                "this node stopped leading; its successor takes the slots if the source has"
+                    + " released them");
       }
     } finally {
       resumeWrites(connection);
@@ -347,16 +362,10 @@ final class Move implements Runnable {
     if (!awaitCondition(nowMillis() + QUORUM_MILLIS, target::hasEpochs)) {
       throw new IOException("a majority of the masters has not replied on the cluster bus");
     }
-    boolean mustBeEmpty = connection.crashesOnLosingKeys();
     long start = nowMillis();
     long end = connection.pauseWrites(PAUSE_MILLIS);
     try {
       awaitLastWrite(end, start);
-      if (mustBeEmpty && target.hasKeys(task.slots())) {
-        throw new IOException(
-            "Redis 7.2 or later does not support an import of slots with keys, and would crash;"
-                + " use redis-cli --cluster reshard");
-      }
       long copied = target.requestAcks();
       if (!isReplicated(copied, start + CLAIM_MILLIS)) {
         throw new IOException(REPLICAS_BEHIND);
@@ -386,21 +395,13 @@ final class Move implements Runnable {
   private void finish(
       CompletableFuture<Outcome> decided, SourceControl connection, long startMillis)
       throws IOException, InterruptedException {
-    long pausedUntil = keepPaused(decided, connection, startMillis + PAUSE_MILLIS);
-    long decidedMillis = nowMillis();
+    keepPaused(decided, connection);
     if (decided.join() == Outcome.LOST) {
       // This node failed to take ownership of the slots. It did not apply the source's writes
       // during the attempt, so its data may be stale. Copy the slots again.
       throw copyAgain("the source kept the slots under a greater epoch");
     }
-    if (!connection.isFenced() && decidedMillis > pausedUntil) {
-      task.writesHeld(decidedMillis - startMillis);
-      fail(
-          "this node owns the slots, but the source's write pause expired first: writes that the"
-              + " source accepted after it may be lost");
-      return;
-    }
-    complete(decidedMillis - startMillis);
+    complete(nowMillis() - startMillis);
   }
 
   private void complete(long pausedMillis) {
@@ -413,19 +414,11 @@ final class Move implements Runnable {
     task.end(Stage.COMPLETED, "", environment.currentTimeMillis());
   }
 
-  /**
-   * Keeps writes paused on the migration source until it is decided which node owns the slots.
-   *
-   * <p>Returns the time until which the source is guaranteed to accept no writes to them. If the
-   * source confirms an extension too late, the pause may have had a gap, so the returned time stops
-   * advancing.
-   */
-  private long keepPaused(CompletableFuture<Outcome> decided, SourceControl connection, long until)
+  /** Keeps writes paused on the migration source until it is decided which node owns the slots. */
+  private void keepPaused(CompletableFuture<Outcome> decided, SourceControl connection)
       throws InterruptedException {
-    long pausedUntil = until;
     while (!awaitCondition(nowMillis() + PAUSE_MILLIS / 4, decided::isDone)) {
       task.waitsFor("the source has not confirmed that it has given up the slots");
-      long sent = nowMillis();
       // A silent source must not delay the report of success. After a loss it must still resume.
       CompletableFuture<Void> interruption =
           decided.thenAccept(outcome -> {
@@ -435,7 +428,6 @@ final class Move implements Runnable {
           });
       try {
         connection.extendPause(PAUSE_MILLIS);
-        pausedUntil = nowMillis() <= pausedUntil ? sent + PAUSE_MILLIS : pausedUntil;
       } catch (IOException e) {
         LOG.debug("Cannot extend the source's write pause: {}", e.toString());
         Outcome _ = await(decided);
@@ -443,7 +435,6 @@ final class Move implements Runnable {
         interruption.cancel(false);
       }
     }
-    return pausedUntil;
   }
 
   private void sleep(long millis) throws InterruptedException {

@@ -54,7 +54,8 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
             out,
             () -> {
               LOG.info(
-                  "The migration source was flushed, so the slots imported from it are emptied too");
+                  "The migration source was flushed, so the slots imported from it are emptied"
+                      + " too");
               delivery.finish();
               target.begin(slots);
               // The migration source was flushed, and this node has emptied the imported slots too.
@@ -152,7 +153,10 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
   @Override
   public MasterLink.Copy startFullSync(MasterLink link, ReplicationId id, long from, long bytes) {
     hasBase = false;
-    isFullSyncAccepted = true;
+    if (!isFullSyncAccepted) {
+      // The reply to SYNC has no announcement.
+      onFullSyncAnnounced();
+    }
     return new MasterLink.Copy() {
       @Override
       public void receive(ReadableByteChannel rdb) throws IOException {

@@ -234,10 +234,6 @@ final class TargetNode {
     return ask(() -> complete && !copies.areMarked(slots));
   }
 
-  boolean hasKeys(BitSet slots) {
-    return ask(() -> slots.stream().anyMatch(copies::hasKeys));
-  }
-
   /**
    * Waits until this node can accept writes, and runs a short task on the executor. The calling
    * thread then sleeps for as long as the task took, which leaves half of the executor's time to
