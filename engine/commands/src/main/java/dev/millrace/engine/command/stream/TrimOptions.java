@@ -56,7 +56,8 @@ final class TrimOptions {
   private boolean approximate;
   private long maxLength;
   private long limit;
-  private boolean limitGiven;
+  private int limitsGiven;
+  private int optionsEnd;
   private int threshold;
   private boolean noMkStream;
   private boolean idGiven;
@@ -86,7 +87,7 @@ final class TrimOptions {
     byId = false;
     approximate = false;
     limit = 0;
-    limitGiven = false;
+    limitsGiven = 0;
     noMkStream = false;
     idGiven = false;
     references = null;
@@ -114,7 +115,7 @@ final class TrimOptions {
         if (limit < 0) {
           throw NEGATIVE_LIMIT;
         }
-        limitGiven = true;
+        limitsGiven++;
       } else if (adds && call.is(i, NOMKSTREAM)) {
         noMkStream = true;
       } else if (references == null && References.of(call, i) != null) {
@@ -134,6 +135,7 @@ final class TrimOptions {
       }
     }
     resolveLimit(call, adds);
+    optionsEnd = i;
     return i;
   }
 
@@ -165,7 +167,7 @@ final class TrimOptions {
     if (call.keyspace().expiryMode() == ExpiryMode.IGNORE) {
       // A command from a master or the AOF already has the exact threshold, so ignore LIMIT.
       limit = 0;
-    } else if (limitGiven) {
+    } else if (limitsGiven > 0) {
       if (!approximate) {
         throw LIMIT_WITH_EXACT_TRIM;
       }
@@ -229,28 +231,38 @@ final class TrimOptions {
   }
 
   /**
-   * Propagates the command, rewriting an approximate trim as an exact one.
+   * Propagates the command, rewriting an approximate trim as an exact one. LIMIT is left out,
+   * because a client may not give it with an exact trim.
    *
    * @param idArgument index of the argument to replace with {@link #id}; 0 for none
    */
   void propagate(Call call, StreamType type, long stream, int idArgument) {
-    Effects effect = call.effect(call.argc());
-    effect.argument(call.address(0), call.length(0));
-    int next = 1;
-    if (isApproximate()) {
-      effect.arguments(call.request(), next, threshold - 1).argument(EXACTLY);
-      if (byLength) {
-        effect.argument(StreamHead.length(stream));
+    Effects effect = call.effect(call.argc() - 2 * limitsGiven);
+    effect.argument(call.address(0), call.length(0)).arguments(call.request(), 1, 2);
+    for (int i = 2; i < optionsEnd; i++) {
+      if (call.is(i, LIMIT)) {
+        i++;
+      } else if (isApproximate() && i == threshold - 1) {
+        exactThreshold(effect.argument(EXACTLY), type, stream);
+        i++;
       } else {
-        type.oldestEntry(stream, minId);
-        effect.argumentId(minId.millis, minId.sequence);
+        effect.argument(call.address(i), call.length(i));
       }
-      next = threshold + 1;
     }
+    int next = optionsEnd;
     if (idArgument > 0) {
-      effect.arguments(call.request(), next, idArgument).argumentId(id.millis, id.sequence);
+      effect.argumentId(id.millis, id.sequence);
       next = idArgument + 1;
     }
     effect.arguments(call.request(), next, call.argc());
+  }
+
+  private void exactThreshold(Effects effect, StreamType type, long stream) {
+    if (byLength) {
+      effect.argument(StreamHead.length(stream));
+    } else {
+      type.oldestEntry(stream, minId);
+      effect.argumentId(minId.millis, minId.sequence);
+    }
   }
 }
