@@ -15,6 +15,9 @@ public final class KeyIteration {
   private static final long RANDOM_TRIES = 1000;
   private static final long ALL_VOLATILE_TRIES = 100;
 
+  /** A pass over the table visits about this many keys in the time of one random draw. */
+  private static final long KEYS_VISITED_PER_TRY = 16;
+
   /** The number of entries prefetched together. */
   private static final int BATCH = 32;
 
@@ -23,6 +26,8 @@ public final class KeyIteration {
   private final LongQueue expired = new LongQueue();
   private final long[] batch = new long[BATCH];
   private int batched;
+  private long live;
+  private long drawn;
 
   @SuppressWarnings("UnusedVariable") // keeps the prefetch loads from being optimized away
   private long loaded;
@@ -32,23 +37,39 @@ public final class KeyIteration {
     this.database = database;
   }
 
-  /** RANDOMKEY: a random live entry, or 0 if none is found in a bounded number of tries. */
+  /** RANDOMKEY: a random live entry, or 0 if there is none. */
   public long randomKey() {
     EntryTables tables = database.tables();
-    for (long tries = 1; tries <= RANDOM_TRIES && tables.size() > 0; tries++) {
+    long triesMax = RANDOM_TRIES + tables.size() / KEYS_VISITED_PER_TRY;
+    for (long tries = 1; tries <= triesMax && tables.size() > 0; tries++) {
       long entry = tables.sample(false, keyspace.random());
-      if (entry == 0 || !keyspace.isExpired(entry)) {
+      if (entry == 0) {
+        break;
+      } else if (!keyspace.isExpired(entry)) {
         return entry;
-      }
-      if (keyspace.expiryMode() == ExpiryMode.DELETE) {
-        database.expiry().expireNow(entry);
+      } else if (keyspace.expiryMode() == ExpiryMode.DELETE) {
+        if (tries <= RANDOM_TRIES) {
+          database.expiry().expireNow(entry);
+        }
       } else if (tables.expiring().size() == tables.size() && tries == ALL_VOLATILE_TRIES) {
         // There may be no live key to find: every key has a TTL, and a replica keeps expired keys
         // until the master deletes them. Stop searching and return an expired key, as Redis does.
         return entry;
       }
     }
-    return 0;
+    return tables.visibleSize() == 0 ? 0 : drawFromAll();
+  }
+
+  /** Reservoir sampling, for a table in which nearly all entries have expired. */
+  private long drawFromAll() {
+    live = 0;
+    drawn = 0;
+    forEach(entry -> {
+      if (keyspace.random().nextLong(++live) == 0) {
+        drawn = entry;
+      }
+    });
+    return drawn;
   }
 
   /** KEYS: visits every live entry, and deletes none. The visitor must not change the keyspace. */

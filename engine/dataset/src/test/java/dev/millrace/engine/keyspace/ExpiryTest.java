@@ -7,6 +7,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests key expiry in each expiry mode. */
@@ -211,6 +212,22 @@ class ExpiryTest {
     fixture.keyspace.expireSlice(KeyspaceFixture.AMPLE_NANOS);
     assertThat(fixture.clock.nanos()).as("looks at the clock").isLessThan(10);
     assertThat(fixture.keyspace.statistics().expireTimeCapReached()).isZero();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"DELETE", "HIDE"})
+  void randomKeyShouldFindTheOnlyLiveKeyAmongManyExpiredOnes(ExpiryMode mode) {
+    fixture.set(0, "live", "v");
+    for (int i = 0; i < 20_000; i++) {
+      fixture.set(0, "gone" + i, "v", fixture.clock.millis);
+    }
+    fixture.clock.millis++;
+    fixture.keyspace.expiryMode(mode);
+    for (int i = 0; i < 5; i++) {
+      long entry = fixture.db(0).iteration().randomKey();
+      assertThat(entry).isNotZero();
+      assertThat(KeyspaceFixture.key(entry)).isEqualTo("live");
+    }
   }
 
   @Test
