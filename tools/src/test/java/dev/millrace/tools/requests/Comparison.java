@@ -37,7 +37,9 @@ final class Comparison implements AutoCloseable {
           # Calls that only Redis 7.0 accepts.
           | <>.*invalid\\scursor | ^bit(count|pos).*=>\\s(\\*1..)?:.*<>.*-ERR
           # A value that has expired is not parsed.
-          | ^restore.*(ABSTTL|9223372036854775807).*=>.*OK.*<>.*Bad\\sdata
+          | ^restore.*ABSTTL.*=>.*OK.*<>.*Bad\\sdata
+          # In Redis, the end of the TTL wraps into the past.
+          | ^restore.*9223372036854775807.*=>.*OK.*<>.*OK
           # A field's expiry needs memory.
           | ^hp?expire(at)?\\s.*=>\\s-(OOM|EXECABORT)
           # Which of several mistakes is reported.

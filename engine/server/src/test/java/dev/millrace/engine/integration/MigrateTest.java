@@ -11,6 +11,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -71,6 +72,18 @@ class MigrateTest {
     assertThat(target.call("SCARD", "set")).isEqualTo(2L);
     assertThat(target.text("ZSCORE", "zset", "m")).isEqualTo("1.5");
     assertThat(client.wire(command)).isEqualTo("+NOKEY\r\n");
+  }
+
+  @Test
+  void aKeyWithTheLatestExpiryShouldSurviveMovesInBothDirections() {
+    client.call("PEXPIREAT", "string", Long.MAX_VALUE);
+    client.call("MIGRATE", "127.0.0.1", port, "string", "0", "5000");
+    assertThat(redis.client().call("PEXPIRETIME", "string")).isEqualTo(Long.MAX_VALUE);
+
+    // What a stock source sends if its clock is behind.
+    Object payload = Objects.requireNonNull(redis.client().call("DUMP", "string"));
+    client.call("RESTORE", "string", Long.MAX_VALUE - 1000, payload);
+    assertThat(client.call("PEXPIRETIME", "string")).isEqualTo(Long.MAX_VALUE);
   }
 
   @Test

@@ -255,9 +255,12 @@ final class DumpCommands implements CommandGroup {
     if (ttl == 0) {
       return Database.NO_EXPIRY;
     }
-    // As in Redis, if now + TTL overflows, the expiry wraps into the past and the key is not
-    // created.
-    return absolute ? ttl : Math.max(0, ttl + call.writtenMillis());
+    if (absolute) {
+      return ttl;
+    }
+    // In Redis the sum wraps into the past, so that MIGRATE loses a key with the latest expiry.
+    long written = call.writtenMillis();
+    return Math.min(ttl, Long.MAX_VALUE - written) + written;
   }
 
   private void decode(Call call) {

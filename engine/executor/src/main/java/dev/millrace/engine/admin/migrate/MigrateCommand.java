@@ -69,6 +69,9 @@ public final class MigrateCommand implements CommandGroup {
   private static final byte[] KEYS = ascii("keys");
   private static final long DEFAULT_TIMEOUT_MILLIS = 1000;
 
+  /** A stock target drops a key if its clock plus the TTL overflows. */
+  private static final long RELATIVE_TTL_MAX = Long.MAX_VALUE / 2;
+
   private static final CommandError TWO_KEYS =
       new CommandError(
           "ERR When using MIGRATE KEYS option, the key argument must be set to the empty string");
@@ -288,7 +291,14 @@ public final class MigrateCommand implements CommandGroup {
     }
     long ttl = Entry.hasExpiry(entry) ? Math.max(1, Entry.expireAt(entry) - call.nowMillis()) : 0;
     byte[] key = bytes(call, argument);
-    exchange.restore(key, ttl, payload.address(), payload.length(), replaces);
+    boolean isAbsolute = ttl > RELATIVE_TTL_MAX;
+    exchange.restore(
+        key,
+        isAbsolute ? Entry.expireAt(entry) : ttl,
+        isAbsolute,
+        payload.address(),
+        payload.length(),
+        replaces);
     sent.add(key);
   }
 

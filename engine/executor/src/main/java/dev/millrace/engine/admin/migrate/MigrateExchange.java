@@ -73,21 +73,29 @@ final class MigrateExchange implements AutoCloseable {
     this.restore = ascii(clusterMode ? "RESTORE-ASKING" : "RESTORE");
   }
 
-  /** Adds a key to be restored on the target. Consumes the payload, as {@link Staging#move}. */
-  void restore(byte[] key, long ttlMillis, long payload, long bytes, boolean replaces) {
+  /**
+   * Adds a key to be restored on the target. Consumes the payload, as {@link Staging#move}.
+   *
+   * @param isAbsolute whether {@code ttlMillis} is a Unix time
+   */
+  void restore(
+      byte[] key, long ttlMillis, boolean isAbsolute, long payload, long bytes, boolean replaces) {
     Region value = new Region(bytes);
     Staging.move(payload, value.address(), bytes);
     values.add(value);
     heldBytes.addAndGet(bytes);
     restores.add(connection -> {
       RequestWriter out = connection.client().requests();
-      out.beginCommand(replaces ? 5 : 4);
+      out.beginCommand(4 + (replaces ? 1 : 0) + (isAbsolute ? 1 : 0));
       out.argument(restore);
       out.argument(key);
       out.argument(ascii(Long.toString(ttlMillis)));
       write(value, connection);
       if (replaces) {
         out.argument(ascii("REPLACE"));
+      }
+      if (isAbsolute) {
+        out.argument(ascii("ABSTTL"));
       }
     });
   }

@@ -29,7 +29,7 @@ class MigrateExchangeTest {
                 false,
                 held)) {
       long before = threads.getCurrentThreadAllocatedBytes();
-      exchange.restore(new byte[] {'k'}, 0, value.address(), VALUE_BYTES, true);
+      exchange.restore(new byte[] {'k'}, 0, false, value.address(), VALUE_BYTES, true);
       assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(VALUE_BYTES / 4);
       assertThat(held).hasValue(VALUE_BYTES);
     }
