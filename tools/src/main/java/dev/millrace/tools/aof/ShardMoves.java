@@ -38,6 +38,8 @@ final class ShardMoves {
   private static final byte[] MSET = ascii("mset");
   private static final byte[] DEL = ascii("del");
   private static final byte[] PING = ascii("ping");
+  private static final byte[] HPEXPIREAT = ascii("hpexpireat");
+  private static final byte[] MULTI = ascii("multi");
   private static final byte[] EXEC = ascii("exec");
   private static final byte[] FLUSHALL = ascii("flushall");
   private static final byte[] FLUSHDB = ascii("flushdb");
@@ -248,15 +250,27 @@ final class ShardMoves {
     Map<String, LastWrite> found = new HashMap<>();
     Times times = new Times();
     StreamKeys.Visitor collect =
-        (end, request) ->
+        new StreamKeys.Visitor() {
+          private boolean isInTransaction;
+          private boolean isArrival;
+
+          @Override
+          public void visit(long end, Request request) {
+            // The expiries of a migrated hash's fields follow it in one transaction.
+            isArrival =
+                request.is(0, RESTORE_ASKING)
+                    || (isArrival && isInTransaction && request.is(0, HPEXPIREAT));
+            isInTransaction = isInTransaction ? !request.is(0, EXEC) : request.is(0, MULTI);
             stream.forEachKey(
                 request,
                 key -> {
                   String name = MigratedKeys.name(request.bytes(key));
                   if (keys.contains(name)) {
-                    found.put(name, new LastWrite(times.of(end), request.is(0, RESTORE_ASKING)));
+                    found.put(name, new LastWrite(times.of(end), isArrival));
                   }
                 });
+          }
+        };
     for (int part = 0; !keys.isEmpty() && part < point.parts(); part++) {
       point.read(part, (start, bytes) -> stream.decode(start, bytes, collect));
     }

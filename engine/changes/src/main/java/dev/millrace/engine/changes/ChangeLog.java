@@ -10,6 +10,7 @@ import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.CopyMarks;
 import dev.millrace.engine.command.MigrationLabel;
 import dev.millrace.engine.following.stream.StreamDecoder;
+import dev.millrace.engine.memory.KeyHashing;
 import dev.millrace.engine.protocol.KnownCommand;
 import dev.millrace.engine.protocol.Request;
 import java.io.IOException;
@@ -88,6 +89,7 @@ final class ChangeLog implements AutoCloseable {
   private final KnownCommand exec;
   private final KnownCommand select;
   private final KnownCommand ping;
+  private final KnownCommand restoreAsking;
   private final Set<KnownCommand> omitted = new HashSet<>();
   private final NavigableMap<Long, SeekPoint> seekPoints;
 
@@ -127,6 +129,7 @@ final class ChangeLog implements AutoCloseable {
     exec = named("exec");
     select = named("select");
     ping = named("ping");
+    restoreAsking = named("restore-asking");
     OMITTED.forEach(name -> omitted.add(named(name)));
   }
 
@@ -250,6 +253,9 @@ final class ChangeLog implements AutoCloseable {
       migration = null;
     } else if (ping.equals(command) && transaction != NO_TRANSACTION && migration == null) {
       takeLabel(request);
+    } else if (restoreAsking.equals(command) && transaction != NO_TRANSACTION && isInCluster()) {
+      // The expiries of a migrated hash's fields follow in the same transaction.
+      migration = MigrationLabel.IN;
     }
     if (!omitted.contains(command)
         && !isClusterMessage(request)
@@ -266,6 +272,10 @@ final class ChangeLog implements AutoCloseable {
     return request.command() instanceof Command command
         && command.name().equals("cluster")
         && !command.resolveSubcommand(request).fullName().equals("cluster|flushslot");
+  }
+
+  private boolean isInCluster() {
+    return !commands.hashing().equals(KeyHashing.PLAIN);
   }
 
   private void takeLabel(Request request) {

@@ -5,6 +5,7 @@ import dev.millrace.engine.value.StoredType;
 import dev.millrace.engine.value.ValueSink;
 import dev.millrace.engine.value.ValueSource;
 import java.io.IOException;
+import java.util.function.Consumer;
 
 /**
  * The payload of DUMP and RESTORE: an RDB-encoded value, the RDB version and a checksum.
@@ -106,9 +107,24 @@ public final class DumpPayload implements AutoCloseable {
       encodeString(Entry.valueAddress(entry), Entry.valueLength(entry), compress);
       return true;
     }
+    begin(compress);
+    form.save(types.of(entry), entry, sink);
+    return finish();
+  }
+
+  /** Like {@link #encode(long, StoredTypes, boolean)}, for a value that the caller serializes. */
+  public boolean encode(Consumer<ValueSink> value, boolean compress) {
+    begin(compress);
+    value.accept(sink);
+    return finish();
+  }
+
+  private void begin(boolean compress) {
     restart();
     strings.compress(compress);
-    form.save(types.of(entry), entry, sink);
+  }
+
+  private boolean finish() {
     try {
       sink.rethrow();
       PayloadFooter.write(out);
@@ -185,10 +201,8 @@ public final class DumpPayload implements AutoCloseable {
    * Whether a replica might refuse or misread the payload whose value was just loaded, but not its
    * {@link #encode}d form.
    */
-  public boolean needsReencoding(long entry) {
-    // Valkey reads expiring fields only in its own format.
-    boolean isForValkey = type >= RdbFormat.VALKEY_TYPE_OFFSET && Entry.hasExpiringFields(entry);
-    return source.takeWidened() || !hasChecksum || (newerVersion && !isForValkey);
+  public boolean needsReencoding() {
+    return source.takeWidened() || !hasChecksum || newerVersion;
   }
 
   /** Whether the decoded value is a string. Other types must be read from {@link #source}. */

@@ -112,6 +112,8 @@ public final class RdbFormat {
   /** The value type of a string. */
   public static final int TYPE_STRING = 0;
 
+  public static final int TYPE_HASH = 4;
+
   // The codes of the AbsentTypes.
   static final int TYPE_ARRAY = 28;
   static final int TYPE_BITMAP = 33;

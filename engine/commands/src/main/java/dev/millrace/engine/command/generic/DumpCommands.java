@@ -18,6 +18,7 @@ import dev.millrace.engine.command.SkippedKeys;
 import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
+import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.keyspace.ExpiryMode;
 import dev.millrace.engine.keyspace.KeyListener;
 import dev.millrace.engine.keyspace.SkippedData;
@@ -39,7 +40,7 @@ import org.slf4j.LoggerFactory;
 /**
  * DUMP and RESTORE. RESTORE is rewritten in two ways before it is propagated. A TTL becomes an
  * absolute expiry time (ABSTTL). A payload in a newer RDB format is converted to the format of
- * Redis 7.0.
+ * Redis 7.0, which for a hash with expiring fields takes {@link RestoredFields}.
  *
  * <p>Owned by: executor thread.
  */
@@ -202,6 +203,13 @@ final class DumpCommands implements CommandGroup {
     // In a script, the current client is its caller.
     Objects.requireNonNullElse(call.current(), call.client()).tookOverKey(true);
     call.reply().ok();
+    if (Entry.hasExpiringFields(entry)
+        && !call.isReplayed()
+        && RestoredFields.encodePlain(call, entry, payload, compresses.getAsBoolean())) {
+      propagate(call, expireAt, true);
+      RestoredFields.propagateExpiries(call, entry);
+      return;
+    }
     boolean rewritten = downgradePayload(call, entry);
     if (rewritten || (expireAt != Database.NO_EXPIRY && !absolute)) {
       propagate(call, expireAt, rewritten);
@@ -215,7 +223,7 @@ final class DumpCommands implements CommandGroup {
    * @return whether {@link #payload} now holds the converted value
    */
   private boolean downgradePayload(Call call, long entry) {
-    return payload.needsReencoding(entry)
+    return payload.needsReencoding()
         && !call.client().isMasterOrInternal()
         && payload.encode(entry, types(call), compresses.getAsBoolean());
   }

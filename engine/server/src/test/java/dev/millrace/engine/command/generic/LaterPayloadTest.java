@@ -92,4 +92,31 @@ class LaterPayloadTest {
     assertThat(effect).endsWith("s", "0", effect.get(4), "REPLACE");
     assertThat((int) effect.get(4).charAt(0)).as("the stream type of Redis 7.0").isEqualTo(19);
   }
+
+  @Test
+  void expiringFieldsShouldBePropagatedInAFormThatRedisAndValkeyRead() {
+    long at = runner.nowMillis() + 1000;
+    runner.wire("HSET", "h", "kept", 1, "due", 2, "past", 3);
+    runner.wire("HPEXPIREAT", "h", at + 5000, "FIELDS", 1, "due");
+    runner.wire("HPEXPIREAT", "h", at, "FIELDS", 1, "past");
+    byte[] payload = bulk("DUMP", "h");
+    runner.advanceMillis(2000);
+    runner.takeStream();
+
+    runner.wire("RESTORE", "k", 9000, payload);
+
+    List<List<String>> effects = runner.takeStreamArguments();
+    assertThat(effects.stream().map(effect -> effect.get(1)))
+        .containsExactly("MULTI", "RESTORE", "HPEXPIREAT", "HPEXPIREAT", "EXEC");
+    assertThat((int) effects.get(1).get(4).charAt(0)).as("a plain hash").isEqualTo(4);
+    try (CommandRunner copy = new CommandRunner(RedisVersion.V8_8, 1)) {
+      copy.setMillis(runner.nowMillis());
+      for (List<String> effect : effects) {
+        copy.wire(effect.stream().skip(1).map(word -> word.getBytes(ISO_8859_1)).toArray());
+      }
+      assertThat(copy.wire("HPEXPIRETIME", "k", "FIELDS", 3, "kept", "due", "past"))
+          .isEqualTo("*3\r\n:-1\r\n:" + (at + 5000) + "\r\n:-2\r\n");
+      assertThat(copy.wire("PTTL", "k")).isEqualTo(":9000\r\n");
+    }
+  }
 }
