@@ -69,6 +69,8 @@ public record ResyncDecision(
     BEFORE_LOG,
     /** Sending the missed bytes would cost more than a full sync. */
     GAP_TOO_COSTLY,
+    /** A failover could promote this stock replica while it replays old writes. */
+    STALE_STOCK_REPLICA,
     /** The replica resumes an interrupted full sync and receives the rest of the base. */
     BASE_RESUMED
   }

@@ -25,6 +25,9 @@ public final class ResyncPolicy {
   /** The setting that limits how many missed bytes a partial resync may send from disk. */
   public static final String GAP_SETTING = "repl-log-max-gap-percent";
 
+  /** The setting that says whether a failover may promote a stock replica. */
+  public static final String PROMOTABLE_SETTING = "repl-stock-replicas-promotable";
+
   /** The setting that enables the AOF. */
   public static final String LOG_SETTING = "appendonly";
 
@@ -54,6 +57,25 @@ public final class ResyncPolicy {
       return full(request, Rule.WITHIN_COMMAND, "no command begins at its offset", "");
     }
     return decideByOffset(request, start);
+  }
+
+  /**
+   * Like {@link #decide}, for a stock replica that a failover could promote during its catch-up.
+   *
+   * @param missedMillis the maximum age of the first byte that it has missed; -1 if unknown
+   * @param limitMillis the age from which a replica is stale
+   */
+  public static ResyncDecision decideForPromotableStock(
+      ResyncRequest request, long missedMillis, long limitMillis) {
+    ResyncDecision decision = decide(request);
+    if (decision.outcome() != Outcome.FROM_LOG
+        || (missedMillis >= 0 && missedMillis <= limitMillis)) {
+      return decision;
+    }
+    String reason =
+        "it is a stock replica that a failover could promote while it replays writes "
+            + (missedMillis < 0 ? "of unknown age" : "older than replica-max-staleness");
+    return full(request, Rule.STALE_STOCK_REPLICA, reason, PROMOTABLE_SETTING);
   }
 
   private static ResyncDecision decideByOffset(ResyncRequest request, long start) {

@@ -8,6 +8,9 @@ public interface Subscriptions {
 
   int shardChannels();
 
+  /** Whether the client is subscribed to this channel, and to no other. */
+  boolean isOnlyTo(String channel);
+
   /** Approximate memory used by the subscriptions. */
   long memoryBytes();
 

@@ -2,6 +2,8 @@ package dev.millrace.engine.pubsub;
 
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Subscriptions;
+import dev.millrace.engine.memory.Memory;
+import java.nio.charset.StandardCharsets;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -57,6 +59,17 @@ final class Subscriber implements Subscriptions {
   @Override
   public int channels() {
     return of(Kind.CHANNEL).size();
+  }
+
+  @Override
+  public boolean isOnlyTo(String channel) {
+    if (channels() != 1) {
+      return false;
+    }
+    Topic topic = of(Kind.CHANNEL).keySet().iterator().next();
+    return topic.length == channel.length()
+        && channel.equals(
+            new String(Memory.bytes(topic.name, topic.length), StandardCharsets.ISO_8859_1));
   }
 
   @Override

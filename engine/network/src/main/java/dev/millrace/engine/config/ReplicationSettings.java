@@ -72,6 +72,12 @@ public final class ReplicationSettings {
   public final NumberDirective replLogMaxGapPercent;
 
   /**
+   * Millrace only: whether a stock Sentinel or a cluster may promote this master's stock replicas.
+   * If so, a stale one gets a full sync instead of a partial resync from the AOF.
+   */
+  public final BooleanDirective replStockReplicasPromotable;
+
+  /**
    * Millrace only: combined rate limit for file transfers to replicas, in bytes per second; 0 for
    * no limit.
    */
@@ -143,6 +149,7 @@ public final class ReplicationSettings {
     replBacklogSize =
         declare.memory("repl-backlog-size", MEGA, 1, LONG_MAX).clampedTo(16 * 1024, LONG_MAX);
     replLogMaxGapPercent = declare.integer("repl-log-max-gap-percent", 0, 0, INT_MAX);
+    replStockReplicasPromotable = declare.bool("repl-stock-replicas-promotable", true);
     replTransferMaxRate = declare.memory("repl-transfer-max-rate", 0, 0, LONG_MAX);
     replCompression = declare.choice("repl-compression", Compression.NO);
     replSyncLess = declare.bool("repl-sync-less", false);

@@ -34,7 +34,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Full syncs must work even when the disk is full, because an operator needs them to move the
  * data to another server. If a new snapshot does not fit on disk, it is written to memory. If that
- * fails too, the newest existing snapshot is sent, followed by all later writes.
+ * fails too, the newest existing snapshot is sent, followed by all later writes, except to a {@link
+ * PromotableStockReplicas stock replica that could be promoted} meanwhile.
  *
  * <p>Owned by: executor thread.
  */
@@ -62,6 +63,9 @@ public final class FullSyncs implements Slice {
     default boolean isRdbOnly() {
       return false;
     }
+
+    /** See {@link Replica#needsCurrentBase()}. */
+    boolean needsCurrentBase();
 
     /**
      * Called when the snapshot is ready to send. The AOF is retained from the snapshot's offset on.
@@ -320,6 +324,9 @@ public final class FullSyncs implements Slice {
     // Any other base may be a copy of a foreign file, in a version that the replica cannot read.
     boolean isReusable = bases.wrote(newest) && newest.offset() >= stream.changesEnd();
     if (!evenIfOld && !isReusable && mayTakeBase.getAsBoolean()) {
+      return false;
+    }
+    if (waiter.needsCurrentBase() && newest.offset() < stream.changesEnd()) {
       return false;
     }
     int database = bases.databaseAt(newest.offset());

@@ -204,6 +204,12 @@ final class RdbChannels {
     }
 
     @Override
+    public boolean needsCurrentBase() {
+      Replica main = channel.main();
+      return (main == null ? channel : main).needsCurrentBase();
+    }
+
+    @Override
     public void snapshotAt(long offset, int database) {
       sender.sendLine(announcement.line(offset, database));
       Replica main = channel.main();

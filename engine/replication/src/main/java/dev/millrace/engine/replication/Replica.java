@@ -123,6 +123,7 @@ public final class Replica {
   private String announcedAddress = "";
   private boolean hidesAddress;
   private boolean valkeyFormat;
+  private boolean needsCurrentBase;
   private String nodeName = "";
   private final Set<Capability> capabilities = EnumSet.noneOf(Capability.class);
   private Request request = Request.DATASET_AND_STREAM;
@@ -315,6 +316,15 @@ public final class Replica {
    */
   boolean resumesBases() {
     return has(Capability.RESUME_BASE) && !readsValkeyFormat();
+  }
+
+  /** Whether it could be promoted while it replays the writes after an old base. */
+  boolean needsCurrentBase() {
+    return needsCurrentBase;
+  }
+
+  void needsCurrentBase(boolean value) {
+    needsCurrentBase = value;
   }
 
   /** Whether this base may be sent before its length is known. */

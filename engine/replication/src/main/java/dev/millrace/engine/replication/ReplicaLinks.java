@@ -51,6 +51,7 @@ public final class ReplicaLinks implements Periodic {
   private final Resyncs resyncs;
   private final ReplicaClaims claims;
   private final UnloadedBases unloadedBases;
+  private final PromotableStockReplicas stockReplicas;
 
   private final DatasetPosition position;
   private volatile Consensus consensus = Consensus.NONE;
@@ -68,6 +69,7 @@ public final class ReplicaLinks implements Periodic {
       RequestRing ring,
       AofDurability durability,
       ReplicationOptions settings,
+      PromotableStockReplicas stockReplicas,
       LongSupplier clockMillis) {
     this.environment = ring.environment();
     this.clockMillis = clockMillis;
@@ -78,6 +80,7 @@ public final class ReplicaLinks implements Periodic {
     this.ring = ring;
     this.settings = settings;
     this.durability = durability;
+    this.stockReplicas = stockReplicas;
     this.unloadedBases = new UnloadedBases(replicas, stream::offset);
     this.claims = new ReplicaClaims(replicas, feeds.log(), settings::graceMillis, unloadedBases);
     BaseResumptions resumptions =
@@ -112,6 +115,7 @@ public final class ReplicaLinks implements Periodic {
             rdbChannels,
             clients,
             boundaries,
+            stockReplicas,
             settings);
   }
 
@@ -456,8 +460,9 @@ public final class ReplicaLinks implements Periodic {
    * the transfer held.
    */
   public void disconnected(Client client) {
+    long nowMillis = clockMillis.getAsLong();
+    stockReplicas.disconnected(client, nowMillis);
     if (client.replica() instanceof Replica replica) {
-      long nowMillis = clockMillis.getAsLong();
       ReplicaSender sender = replica.sender();
       if (sender != null) {
         feeds.feeder().remove(sender);

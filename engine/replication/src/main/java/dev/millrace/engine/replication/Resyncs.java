@@ -29,7 +29,10 @@ import org.slf4j.LoggerFactory;
 final class Resyncs {
   private static final Logger LOG = LoggerFactory.getLogger(Resyncs.class);
   private static final String INCOMPLETE =
-      "Can't serve a full sync, because skip-unsupported-types has left out data. Sync from the master first";
+      "Can't serve a full sync, because skip-unsupported-types has left out data. Sync from the"
+          + " master first";
+  private static final String JUST_STARTED =
+      "LOADING The master has just started and waits for Sentinels to reconnect. Try again";
 
   /**
    * A PSYNC request. {@code requestedId} is the requested replication ID or "?", and {@code start}
@@ -52,6 +55,7 @@ final class Resyncs {
   private final Clients clients;
   private final ReplicationOptions settings;
   private final CommandBoundaries boundaries;
+  private final PromotableStockReplicas stockReplicas;
 
   private long fullSyncCount;
   private long partialOkCount;
@@ -66,6 +70,7 @@ final class Resyncs {
       RdbChannels rdbChannels,
       Clients clients,
       CommandBoundaries boundaries,
+      PromotableStockReplicas stockReplicas,
       ReplicationOptions settings) {
     this.master = master;
     this.stream = stream;
@@ -77,6 +82,7 @@ final class Resyncs {
     this.clients = clients;
     this.settings = settings;
     this.boundaries = boundaries;
+    this.stockReplicas = stockReplicas;
   }
 
   long fullSyncCount() {
@@ -142,8 +148,13 @@ final class Resyncs {
 
   private void answer(Psync psync, boolean betweenCommands) {
     Replica replica = psync.replica();
-    ResyncDecision decision =
-        decide(psync.connection(), psync.id(), psync.start(), betweenCommands);
+    ResyncRequest request = request(psync.connection(), psync.id(), psync.start(), betweenCommands);
+    ResyncDecision decision = stockReplicas.decide(replica, request, psync.nowMillis());
+    if (decision == null) {
+      // After this error code, a stock replica sends the same PSYNC a second later.
+      replica.client().reply().error(JUST_STARTED);
+      return;
+    }
     // Recognize a returning replica by the replication ID and offset in its PSYNC. This does not
     // work in a dual-channel sync, where those values come from the new snapshot.
     ReplicationId followed = replica.channel() == null ? psync.id() : null;
@@ -166,6 +177,7 @@ final class Resyncs {
       replica.client().reply().error("NOMASTERLINK " + INCOMPLETE);
       return;
     }
+    replica.needsCurrentBase(stockReplicas.includes(replica, psync.nowMillis()));
     if (usesValkeyDualChannel(replica)) {
       // Do not record the resync yet. It is recorded when the replica requests the RDB over its
       // second connection.
@@ -270,7 +282,7 @@ final class Resyncs {
     }
     replica.neverAcknowledges();
     master.replicas().reconnected(replica, null, -1, nowMillis);
-    recordDecision(replica, decide(connection, null, -1));
+    recordDecision(replica, firstSync(connection));
     fullSync(replica, master.attach(replica, connection, nowMillis), false, null);
   }
 
@@ -304,7 +316,7 @@ final class Resyncs {
    * sync. Valkey pairs them only once the base is on its way, so the first is found by its address.
    */
   private ResyncDecision takeOverFromMain(Replica channel, Connection connection) {
-    ResyncDecision decision = decide(connection, null, -1);
+    ResyncDecision decision = firstSync(connection);
     for (Client client : clients.all()) {
       if (client.replica() instanceof Replica main
           && main.pendingFullSync() != null
@@ -312,20 +324,20 @@ final class Resyncs {
         decision = main.pendingFullSync();
         main.pendingFullSync(null);
         channel.takeVersionOf(main);
+        channel.needsCurrentBase(main.needsCurrentBase());
         break;
       }
     }
     return decision;
   }
 
-  private ResyncDecision decide(Connection connection, @Nullable ReplicationId id, long start) {
-    return decide(connection, id, start, true);
+  private ResyncDecision firstSync(Connection connection) {
+    return ResyncPolicy.decide(request(connection, null, -1, true));
   }
 
-  private ResyncDecision decide(
+  private ResyncRequest request(
       Connection connection, @Nullable ReplicationId id, long start, boolean betweenCommands) {
-    return ResyncPolicy.decide(
-        new ResyncRequest(connection.remoteAddress(), id, start, betweenCommands, sources()));
+    return new ResyncRequest(connection.remoteAddress(), id, start, betweenCommands, sources());
   }
 
   /** The sources currently available for a resync. */
@@ -375,6 +387,11 @@ final class Resyncs {
           public boolean isRdbOnly() {
             // Assume that a legacy SYNC comes from a backup tool, which fetches only the RDB.
             return !announced;
+          }
+
+          @Override
+          public boolean needsCurrentBase() {
+            return replica.needsCurrentBase();
           }
 
           @Override

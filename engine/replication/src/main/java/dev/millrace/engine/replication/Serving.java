@@ -34,6 +34,7 @@ public final class Serving implements AutoCloseable {
   private final Storage storage;
   private final TransferThreads transfers;
   private final FullSyncs fullSyncs;
+  private final PromotableStockReplicas stockReplicas;
   private final ReplicaLinks replication;
   private final FeederPacing feederPacing;
   // A dedicated thread for saving replica positions, so that a slow fsync cannot block commands'
@@ -85,6 +86,8 @@ public final class Serving implements AutoCloseable {
             // A replica loads a smaller RDB in another way, for which it needs the length.
             bytes -> Loading.isVisibleToClients(config, bytes),
             core.dataset().keyspace.skipped());
+    stockReplicas =
+        new PromotableStockReplicas(config, core.clients(), store.stream(), this::ageMillisAtMost);
     replication =
         new ReplicaLinks(
             store.stream(),
@@ -96,6 +99,7 @@ public final class Serving implements AutoCloseable {
             core.requests(),
             storage.durability(),
             new ReplicationDirectives(settings, config.persistence),
+            stockReplicas,
             core.clock());
     feederPacing = new FeederPacing(feeder, pace, store, written, replication, order);
     lags = new LagWatch(core.environment(), replication, settings);
@@ -131,6 +135,7 @@ public final class Serving implements AutoCloseable {
   public void loaded() {
     core.clock().refresh();
     absences.loaded(core.clock().getAsLong());
+    stockReplicas.loaded(core.clock().getAsLong());
   }
 
   public ReplicaLinks replication() {
@@ -214,6 +219,10 @@ public final class Serving implements AutoCloseable {
                 new ForgetCommand(
                     replication.replicas().absent(), absences, replicaList, core.clients()),
                 core.scripts().once()));
+  }
+
+  private long ageMillisAtMost(long offset) {
+    return lags.position(offset).askedAgeMillis();
   }
 
   private StreamPosition position(Role role, long askedOffset) {

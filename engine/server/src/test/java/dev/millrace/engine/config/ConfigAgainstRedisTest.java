@@ -66,6 +66,7 @@ class ConfigAgainstRedisTest {
           "repl-apply-delay",
           "repl-apply-until",
           "repl-sync-less",
+          "repl-stock-replicas-promotable",
           "replica-max-staleness",
           "repl-keep-replaced-datasets",
           "repl-transfer-max-rate",

@@ -90,8 +90,9 @@ final class Contact {
               : InstanceCommands.command(instance, "AUTH", user, password));
     }
     String id = self.id.substring(0, Math.min(8, self.id.length()));
-    commands.add(
-        InstanceCommands.command(instance, "CLIENT", "SETNAME", "sentinel-" + id + "-" + purpose));
+    // By this name a master tells us from a stock Sentinel, which may promote a stale replica.
+    String name = "sentinel-" + id + "-millrace-" + purpose;
+    commands.add(InstanceCommands.command(instance, "CLIENT", "SETNAME", name));
     return commands;
   }
 

@@ -156,9 +156,9 @@ class SentinelQueriesTest {
     assertThat(master.received)
         .containsSubsequence(
             "AUTH secret",
-            "CLIENT SETNAME sentinel-00000000-cmd",
+            "CLIENT SETNAME sentinel-00000000-millrace-cmd",
             "AUTH secret",
-            "CLIENT SETNAME sentinel-00000000-pubsub",
+            "CLIENT SETNAME sentinel-00000000-millrace-pubsub",
             "SUBSCRIBE __sentinel__:hello",
             "LOGIN watcher secret");
   }
