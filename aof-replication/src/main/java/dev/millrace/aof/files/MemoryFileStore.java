@@ -11,8 +11,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segment store for a server without a writable directory. Its files are in memory
- * (memfd_create(2)), have ordinary descriptors, and disappear with the process. Owned by: no
+ * The segment store for a server without persistence or a writable directory. Its files are in
+ * memory (memfd_create(2)), have ordinary descriptors, and disappear with the process. Owned by: no
  * thread; thread-safe.
  */
 public final class MemoryFileStore implements SegmentStore {

@@ -6,6 +6,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,10 +22,12 @@ public final class ScratchFile {
 
   /**
    * Opens an empty file on a directory's volume, or in memory if the volume is full or the
-   * directory is not writable.
+   * directory is null or not writable.
    */
-  public static FileChannel open(Path directory) throws IOException {
-    return open(directory, FileSegmentStore.usableBytes(directory));
+  public static FileChannel open(@Nullable Path directory) throws IOException {
+    return directory == null
+        ? openInMemory()
+        : open(directory, FileSegmentStore.usableBytes(directory));
   }
 
   public static FileChannel open(Path directory, long freeBytes) throws IOException {
@@ -35,6 +38,10 @@ public final class ScratchFile {
         LOG.debug("Cannot create a scratch file in {}", directory, e);
       }
     }
+    return openInMemory();
+  }
+
+  private static FileChannel openInMemory() throws IOException {
     int descriptor = Descriptors.openInMemory("scratch");
     try {
       return openNamed(Descriptors.path(descriptor));

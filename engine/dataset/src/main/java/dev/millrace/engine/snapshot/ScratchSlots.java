@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class ScratchSlots implements AutoCloseable {
   private static final int LENGTH_BITS = 20;
 
-  private final Path directory;
+  private final @Nullable Path directory;
   private final Region buffer = new Region(SnapshotChannel.CHUNK_BYTES);
   private final ByteBuffer view = buffer.view();
   private final ByteBuffer word = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.nativeOrder());
@@ -37,8 +37,8 @@ final class ScratchSlots implements AutoCloseable {
   private int slots;
   private @Nullable FileChannel file;
 
-  /** The scratch file is created lazily, on the volume of the given directory. */
-  ScratchSlots(Path directory) {
+  /** The scratch file is created lazily, on the volume of the given directory or in memory. */
+  ScratchSlots(@Nullable Path directory) {
     this.directory = directory;
   }
 

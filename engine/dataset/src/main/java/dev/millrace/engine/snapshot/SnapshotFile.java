@@ -53,7 +53,7 @@ public final class SnapshotFile {
    * @param bytesPerSecond the setting {@code snapshot-max-rate}, read at each step; 0 means
    *     unlimited
    * @param keyDelay the artificial delay per key
-   * @param directory where the scratch file is created
+   * @param directory where the scratch file is created; null for memory
    */
   public record Options(
       boolean compress,
@@ -62,7 +62,7 @@ public final class SnapshotFile {
       long congestedBytes,
       LongSupplier bytesPerSecond,
       SnapshotDelay keyDelay,
-      Path directory,
+      @Nullable Path directory,
       Environment environment) {
     private static final Path TEMPORARY = Path.of(System.getProperty("java.io.tmpdir"));
 

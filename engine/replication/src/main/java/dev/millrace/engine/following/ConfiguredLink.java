@@ -4,7 +4,9 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.following.delay.DelayAtStart;
 import dev.millrace.engine.following.link.MasterLinkSettings;
 import dev.millrace.engine.net.SocketLayer;
+import dev.millrace.engine.persistence.DiskUse;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /** Master link settings that are read from the live configuration. Thread-safe. */
 public class ConfiguredLink implements MasterLinkSettings {
@@ -89,8 +91,8 @@ public class ConfiguredLink implements MasterLinkSettings {
   }
 
   @Override
-  public final Path directory() {
-    return config.persistence.directory();
+  public final @Nullable Path directory() {
+    return DiskUse.scratchDirectory(config.persistence);
   }
 
   @Override

@@ -45,6 +45,7 @@ import dev.millrace.engine.following.sync.SecondDatasetRoom;
 import dev.millrace.engine.following.sync.SyncSpace;
 import dev.millrace.engine.persistence.BaseRequests;
 import dev.millrace.engine.persistence.CurrentAof;
+import dev.millrace.engine.persistence.DiskUse;
 import dev.millrace.engine.persistence.ReplacedFiles;
 import dev.millrace.engine.persistence.Snapshots;
 import dev.millrace.engine.persistence.Storage;
@@ -151,7 +152,7 @@ public final class Following implements AutoCloseable {
     partialBase =
         new PartialBaseKeeper(
             store.log(),
-            config.persistence::directory,
+            () -> DiskUse.scratchDirectory(config.persistence),
             new BackgroundThread(core.environment(), executor::submit));
     if (config.persistence.appendonly.value()) {
       // These two files remind a restarted replica that it lacks some of the master's writes. Use

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,6 +40,12 @@ final class AofCreator {
   private final RdbHeaders headers;
   private final Executor executor;
   private Runnable disconnectReaders = () -> {};
+
+  /** Whether the settings, and not a failing disk, have put the latest AOF in memory. */
+  private boolean isMemoryChosen;
+
+  /** Replaced AOFs that readers still keep from being deleted. */
+  private final AtomicInteger undeleted = new AtomicInteger();
 
   AofCreator(
       AofLifeCycle lifeCycle,
@@ -76,9 +83,15 @@ final class AofCreator {
       aof.abortSpaceWait();
     }
     LogLocations.StartPoint startPoint = places.at(change.offset(), lifeCycle.options());
+    isMemoryChosen = purpose == Purpose.REPLICAS && places.isMemoryOnly();
+    Opener opener =
+        purpose == Purpose.RESTART
+            ? places::forRestart
+            : isMemoryChosen ? places::inMemory : from -> places.forReplicas(from, isOnDisk);
+    undeleted.incrementAndGet();
     Runnable steps =
         () -> {
-          String failure = open(change, purpose, startPoint, isOnDisk);
+          String failure = open(change, startPoint, opener);
           executor.execute(() -> {
             if (failure == null) {
               change.done();
@@ -90,8 +103,25 @@ final class AofCreator {
           if (failure == null && former != null) {
             delete(former);
           }
+          undeleted.decrementAndGet();
         };
     environment.newThread("log-start", steps).start();
+  }
+
+  @FunctionalInterface
+  private interface Opener {
+    SegmentedLog open(LogLocations.StartPoint from) throws IOException;
+  }
+
+  /** Whether changed settings want the AOF to move from the disk to memory, or back. */
+  boolean isMisplaced() {
+    if (lifeCycle.isAppendonlyOn() || !lifeCycle.state().hasJournal()) {
+      return false;
+    }
+    // The way back waits for earlier AOFs, one of which may still be in the same directory.
+    return places.isMemoryOnly()
+        ? !aof.require().isInMemory()
+        : isMemoryChosen && aof.require().isInMemory() && undeleted.get() == 0;
   }
 
   /** See {@link LogLocations#retirePrevious}. */
@@ -100,15 +130,11 @@ final class AofCreator {
   }
 
   /** Opens the new AOF and starts its journal. Returns an error message, or null on success. */
-  private @Nullable String open(
-      Change change, Purpose purpose, LogLocations.StartPoint startPoint, boolean isOnDisk) {
+  private @Nullable String open(Change change, LogLocations.StartPoint startPoint, Opener opener) {
     endJournalOfReplicaLog(change);
     SegmentedLog next = null;
     try {
-      next =
-          purpose == Purpose.RESTART
-              ? places.forRestart(startPoint)
-              : places.forReplicas(startPoint, isOnDisk);
+      next = opener.open(startPoint);
       change.startJournal(next);
       return null;
     } catch (IOException | RuntimeException e) {
@@ -165,7 +191,9 @@ final class AofCreator {
         environment.parkNanos(READERS_POLL_NANOS);
       }
       former.close();
-      places.deleteReplicaLog();
+      if (!former.isInMemory()) {
+        places.deleteReplicaLog();
+      }
     } catch (IOException e) {
       LOG.warn("cannot delete the AOF that was kept only for replicas", e);
     }

@@ -42,6 +42,8 @@ public final class BaseRequests implements Slice {
      * new one is kept in memory.
      */
     FAILURE,
+    /** The settings have changed whether the AOF for replicas belongs in memory or on disk. */
+    PLACE,
     FIRST_BASE,
     REPAIR,
     GROWTH,
@@ -153,7 +155,8 @@ public final class BaseRequests implements Slice {
       return Optional.empty();
     }
     LOG.warn(
-        "Deleting the AOF that is kept only for replicas, because a full sync needs its disk space");
+        "Deleting the AOF that is kept only for replicas, because a full sync needs its disk"
+            + " space");
     queue.removeAll(AUTOMATIC);
     return Optional.of(lifeCycle.begin(LogState.DELETING, Purpose.NONE, "its space is needed"));
   }
@@ -272,6 +275,7 @@ public final class BaseRequests implements Slice {
     set(
         Cause.FAILURE,
         lifeCycle.isNeededByClients() ? lifeCycle.hasFailed() : lifeCycle.isFailing());
+    set(Cause.PLACE, creator.isMisplaced());
     if (!queue.isEmpty() && !isClosed && !state.isChanging()) {
       changeLog();
     }
@@ -313,6 +317,8 @@ public final class BaseRequests implements Slice {
       creator.renew("of a promotion", this::promotionEnded);
     } else if (mayRetry && has(Cause.APPENDONLY)) {
       creator.start(Purpose.RESTART, "appendonly was turned on", this::ended);
+    } else if (mayRetry && has(Cause.PLACE)) {
+      creator.start(Purpose.REPLICAS, "the settings give it another place", this::ended);
     } else if (mayRetry && mayRenewFailed()) {
       creator.renew("it has failed", this::recoveryEnded);
     }

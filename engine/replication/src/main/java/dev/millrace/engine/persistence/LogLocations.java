@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Chooses where to put an AOF that is created at runtime. A persistent AOF goes in the configured
  * directory, where a restart finds it. An AOF that only serves replicas goes in a sibling
- * directory, or in memory if no file can be written.
+ * directory, or in memory if {@link DiskUse} says so or no file can be written.
  *
  * <p>Threads: any thread that may do I/O, one at a time. {@link #at} runs on the executor.
  */
@@ -94,6 +94,11 @@ final class LogLocations {
     }
   }
 
+  /** See {@link DiskUse#isMemoryOnly}. */
+  boolean isMemoryOnly() {
+    return DiskUse.isMemoryOnly(config.persistence);
+  }
+
   /**
    * Creates a replica-only AOF.
    *
@@ -114,6 +119,11 @@ final class LogLocations {
       }
     }
     LOG.warn("cannot create files in {}: the replication stream is kept in memory only", data);
+    return inMemory(from);
+  }
+
+  /** Creates a replica-only AOF that has no files on disk. */
+  SegmentedLog inMemory(StartPoint from) throws IOException {
     return LogForReplicas.startInMemory(
         from.options, new UnitScanner(), environment::currentTimeMillis, from.offset, from.history);
   }

@@ -27,7 +27,7 @@ public final class SnapshotSettings {
         CONGESTED_BYTES,
         bytesPerSecond,
         new SnapshotDelay(settings.rdbKeySaveDelay.intValue()),
-        settings.directory(),
+        DiskUse.scratchDirectory(settings),
         environment);
   }
 }

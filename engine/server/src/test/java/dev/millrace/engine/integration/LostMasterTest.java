@@ -22,7 +22,7 @@ class LostMasterTest {
   private SimulatedServer replica;
 
   private void fillBoth() {
-    master = SimulatedServer.start("appendonly no", "save \"\"");
+    master = SimulatedServer.start("appendonly no", "save \"\"", "aof-retention-size 1gb");
     replica = SimulatedServer.start(master.replicaOf());
     replica.awaitLink();
     for (int i = 0; i < 100; i++) {

@@ -104,6 +104,8 @@ class AppendOnlySettingTest {
                 "no",
                 "--save",
                 "",
+                "--aof-retention-size",
+                "1gb",
                 "--auto-aof-rewrite-min-size",
                 "10kb");
         RawReplica replica = RawReplica.psync(server.port())) {

@@ -23,7 +23,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 @Tag("server")
 class LogDirectoriesTest {
-  private static final String[] NO_AOF = {"--appendonly", "no", "--save", ""};
+  private static final String[] NO_AOF = {
+    "--appendonly", "no", "--save", "", "--aof-retention-size", "1gb"
+  };
 
   @TempDir Path directory;
 
@@ -82,7 +84,9 @@ class LogDirectoriesTest {
 
   @Test
   void serversWithoutAnAofShouldShareADirectoryEvenWithReplicas() {
-    String[] otherFile = {"--appendonly", "no", "--save", "", "--dbfilename", "other.rdb"};
+    String[] otherFile = {
+      "--appendonly", "no", "--save", "", "--aof-retention-size", "1gb", "--dbfilename", "other.rdb"
+    };
     try (InProcessServer one = InProcessServer.start(directory, NO_AOF);
         InProcessServer other = InProcessServer.start(directory, otherFile);
         RawReplica ofOne = RawReplica.psync(one.port());

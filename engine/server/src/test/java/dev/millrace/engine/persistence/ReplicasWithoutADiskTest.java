@@ -27,7 +27,8 @@ class ReplicasWithoutADiskTest {
   @TempDir Path directory;
 
   private static InProcessServer cache(Path directory) {
-    return InProcessServer.start(directory, "--appendonly", "no", "--save", "");
+    return InProcessServer.start(
+        directory, "--appendonly", "no", "--save", "", "--aof-retention-size", "1gb");
   }
 
   private static void expectServed(InProcessServer server, String key) {

@@ -5,6 +5,7 @@ import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.net.SocketLayer;
 import dev.millrace.engine.replication.ReplicaList;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /** The current settings of a {@link MasterLink}. May be read from any thread. */
 public interface MasterLinkSettings {
@@ -41,8 +42,8 @@ public interface MasterLinkSettings {
   /** The maximum number of stream bytes to buffer while the RDB is loading. */
   long streamAheadBytesMax();
 
-  /** The directory in which the stream is buffered while the RDB is loading. */
-  Path directory();
+  /** The directory in which the stream is buffered while the RDB is loading; null for memory. */
+  @Nullable Path directory();
 
   String user();
 

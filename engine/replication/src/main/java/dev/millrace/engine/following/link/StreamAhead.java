@@ -30,6 +30,7 @@ final class StreamAhead implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(StreamAhead.class);
   private static final int CHUNK_BYTES = 64 << 10;
+  private static final long MEMORY_BYTES_MAX = 256L << 20;
 
   private final Source from;
   private final FileChannel file;
@@ -49,14 +50,20 @@ final class StreamAhead implements AutoCloseable {
   /**
    * Creates an empty buffer; {@link #start} starts reading.
    *
-   * @param directory where to create the file
+   * @param directory where to create the file; null for memory
    * @param bytesMax the maximum number of bytes to buffer
    * @param onRead called after each read
    */
-  StreamAhead(Environment environment, Source from, Path directory, long bytesMax, Runnable onRead)
+  StreamAhead(
+      Environment environment,
+      Source from,
+      @Nullable Path directory,
+      long bytesMax,
+      Runnable onRead)
       throws IOException {
     this.from = from;
-    this.bytesMax = Math.max(bytesMax, CHUNK_BYTES);
+    this.bytesMax =
+        Math.clamp(bytesMax, CHUNK_BYTES, directory == null ? MEMORY_BYTES_MAX : Long.MAX_VALUE);
     this.onRead = onRead;
     this.file = ScratchFile.open(directory);
     this.thread = environment.newThread("master-ahead", this::receive);

@@ -112,8 +112,7 @@ final class FullSync implements MasterLink.Copy {
     ReadableByteChannel rdb =
         facts == null ? sent : new RdbWithAux(sent, facts.with(LaterType.MARK, "1").auxFields());
     try {
-      boolean isSmall =
-          offer.expectedBytes() >= 0 && !Loading.isVisibleToClients(config, offer.expectedBytes());
+      boolean isSmall = offer.isSmall(config);
       if (!isSmall && !log.isResumed() && loadsAlongside(offer.bytes())) {
         beginLoadingAlongside();
         load(new TeeChannel(rdb, log.draft()), offer.expectedBytes());

@@ -2,6 +2,8 @@ package dev.millrace.engine.following.sync;
 
 import dev.millrace.aof.resync.BaseIdentity;
 import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.keyspace.SourceFacts;
@@ -48,5 +50,10 @@ public record FullSyncOffer(
   /** The RDB size, or an estimate that is usually too high, or -1. */
   long expectedBytes() {
     return Math.max(bytes, datasetBytes);
+  }
+
+  /** Whether the RDB loads too quickly for clients to notice. */
+  boolean isSmall(Config config) {
+    return expectedBytes() >= 0 && !Loading.isVisibleToClients(config, expectedBytes());
   }
 }

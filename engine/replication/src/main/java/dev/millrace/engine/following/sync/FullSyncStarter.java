@@ -8,8 +8,10 @@ import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.persistence.CurrentAof;
+import dev.millrace.engine.persistence.DiskUse;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import java.io.IOException;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,9 +83,28 @@ public final class FullSyncStarter {
     FullSyncStore log =
         resumable != null
             ? resumable
-            : new OneShotBaseStore(terms.log(), offer.offset(), config.persistence::directory);
+            : new OneShotBaseStore(
+                terms.log(), offer.offset(), () -> bufferDirectory(offer, terms));
     return new FullSync(
         config, executor, liveDataset, offer, terms, room, log, datasetSwitch, lostMaster);
+  }
+
+  /**
+   * Where an RDB that is not loaded from the socket waits; null for memory. Without persistence, it
+   * goes to disk only where Redis would put it there. The default of Redis is {@code disabled}, and
+   * a large RDB comes here with {@code swapdb} only when memory is short.
+   */
+  private @Nullable Path bufferDirectory(FullSyncOffer offer, FullSyncConditions terms) {
+    boolean wantsFile =
+        switch (terms.mode()) {
+          case DISABLED -> true;
+          case ON_EMPTY_DB -> terms.keys() > 0;
+          case SWAPDB ->
+              !config.replication.replDisklessLoad.isExplicit() && !offer.isSmall(config);
+        };
+    return wantsFile
+        ? config.persistence.directory()
+        : DiskUse.scratchDirectory(config.persistence);
   }
 
   public @Nullable BasePart receivedPart() throws InterruptedException {

@@ -26,16 +26,16 @@ final class OneShotBaseStore implements FullSyncStore {
 
   private final @Nullable SegmentedLog log;
   private final @Nullable BaseDraft draft;
-  private final Supplier<Path> directory;
+  private final Supplier<@Nullable Path> directory;
   private @Nullable FileChannel scratch;
 
   /**
    * Creates the store. If there is an AOF, opens a temporary file for its next base snapshot.
    *
    * @param offset the replication offset of the dataset
-   * @param directory where the RDB is buffered if there is no AOF
+   * @param directory where the RDB is buffered if there is no AOF; null for memory
    */
-  OneShotBaseStore(@Nullable SegmentedLog log, long offset, Supplier<Path> directory)
+  OneShotBaseStore(@Nullable SegmentedLog log, long offset, Supplier<@Nullable Path> directory)
       throws IOException {
     this.log = log;
     this.draft = log == null ? null : log.drafts().newRestartBase(offset);

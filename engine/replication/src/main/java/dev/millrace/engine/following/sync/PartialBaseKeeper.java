@@ -40,7 +40,7 @@ public final class PartialBaseKeeper implements AutoCloseable {
   private record Retained(PartialBase partial, @Nullable SegmentedLog log) {}
 
   private final CurrentAof aof;
-  private final Supplier<Path> directory;
+  private final Supplier<@Nullable Path> directory;
   private final BackgroundThread thread;
   private final Semaphore fileLock = new Semaphore(1);
   // Written only while holding the semaphore.
@@ -50,9 +50,10 @@ public final class PartialBaseKeeper implements AutoCloseable {
   /**
    * Creates a keeper with no partial snapshot.
    *
-   * @param directory where an anonymous file is created if there is no AOF
+   * @param directory where an anonymous file is created if there is no AOF; null if none may be
    */
-  public PartialBaseKeeper(CurrentAof aof, Supplier<Path> directory, BackgroundThread thread) {
+  public PartialBaseKeeper(
+      CurrentAof aof, Supplier<@Nullable Path> directory, BackgroundThread thread) {
     this.aof = aof;
     this.directory = directory;
     this.thread = thread;
@@ -131,14 +132,19 @@ public final class PartialBaseKeeper implements AutoCloseable {
   private @Nullable PartialBase create(BaseIdentity base, @Nullable SegmentedLog log)
       throws IOException {
     discard();
+    Path place = directory.get();
+    if (place == null) {
+      return null;
+    }
     PartialBase partial =
         log == null
-            ? createAnonymous(base)
+            ? createAnonymous(place, base)
             : log.isInMemory() ? null : PartialBase.createIn(log, base);
     if (partial == null) {
       LOG.warn(
-          "This full sync starts again if its link breaks. To be resumed, it needs a writable {} with room for twice the master's base, which is announced with {} bytes",
-          directory.get(),
+          "This full sync starts again if its link breaks. To be resumed, it needs a writable {}"
+              + " with room for twice the master's base, which is announced with {} bytes",
+          place,
           base.bytes());
     } else {
       retained = new Retained(partial, log);
@@ -151,7 +157,7 @@ public final class PartialBaseKeeper implements AutoCloseable {
    * sync then continues without this file, and cannot be resumed. The failure is not fatal, because
    * a replica that has no AOF must be able to sync even if its disk is unusable.
    */
-  private @Nullable PartialBase createAnonymous(BaseIdentity base) {
+  private @Nullable PartialBase createAnonymous(Path place, BaseIdentity base) {
     // Create no file if the previous one could not be written, because this one would probably fail
     // too. For example, a disk quota may be exhausted, which the check for free space cannot
     // detect.
@@ -159,7 +165,7 @@ public final class PartialBaseKeeper implements AutoCloseable {
     lastWriteFailure = null;
     if (failure == null) {
       try {
-        return PartialBase.createAnonymous(directory.get(), base);
+        return PartialBase.createAnonymous(place, base);
       } catch (IOException e) {
         failure = e;
       }
