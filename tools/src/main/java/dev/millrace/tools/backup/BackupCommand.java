@@ -36,8 +36,12 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "backup",
     description = {
-      "Back up a server continuously: copy its dataset, then follow its replication stream until stopped, so that the backup lags by less than a second in a directory, and by about 10 s in a bucket. A restarted backup resumes where it stopped. Works with Millrace, Redis and Valkey, and keeps no dataset in memory.",
-      "`millrace restore` and `history` read the backup; a Millrace server can start from a copy of it, and `restore --for-redis` writes a directory for Redis or Valkey."
+      "Back up a server continuously: copy its dataset, then follow its replication stream until"
+          + " stopped, so that the backup lags by less than a second in a directory, and by about"
+          + " 10 s in a bucket. A restarted backup resumes where it stopped. Works with Millrace,"
+          + " Redis and Valkey, and keeps no dataset in memory.",
+      "`millrace restore` and `history` read the backup; a Millrace server can start from a copy of"
+          + " it, and `restore --for-redis` writes a directory for Redis or Valkey."
     },
     mixinStandardHelpOptions = true,
     sortOptions = false)
@@ -52,7 +56,8 @@ public final class BackupCommand implements Callable<Integer> {
       arity = "0..1",
       paramLabel = "HOST:PORT",
       description =
-          "A master, a replica, a cluster node, a Sentinel or a voter; also as a redis:// or rediss:// URL. Separate several nodes, Sentinels or voters by commas.")
+          "A master, a replica, a cluster node, a Sentinel or a voter; also as a redis:// or"
+              + " rediss:// URL. Separate several nodes, Sentinels or voters by commas.")
   private String servers = "";
 
   @Parameters(
@@ -86,7 +91,8 @@ public final class BackupCommand implements Callable<Integer> {
   @Option(
       names = "--compress",
       description =
-          "Receive the dataset and the stream compressed with zstd, if the server is a Millrace with repl-compression on.")
+          "Receive the dataset and the stream compressed with zstd, if the server is a Millrace"
+              + " with repl-compression on.")
   private boolean compress;
 
   @Option(
@@ -130,7 +136,8 @@ public final class BackupCommand implements Callable<Integer> {
         metrics.listen(Address.parse(metricsAddress));
       }
       try (Destination destination = destinationOptions.open(where, this::printLine);
-          Topology topology = topologyOf(given, masterName, destination)) {
+          Topology topology =
+              new Topology(loginOfGiven(), given, masterName, !singleNode, destination)) {
         backUp(given, owner, destination, topology);
       }
     } finally {
@@ -139,31 +146,32 @@ public final class BackupCommand implements Callable<Integer> {
     return CommandLine.ExitCode.OK;
   }
 
-  private Topology topologyOf(List<Address> given, String name, Destination destination) {
-    return new Topology(
-        sentinelPasswordFile == null ? login : login.withPasswordFile(sentinelPasswordFile),
-        given,
-        name,
-        !singleNode,
-        destination);
+  private Login loginOfGiven() {
+    return sentinelPasswordFile == null ? login : login.withPasswordFile(sentinelPasswordFile);
   }
 
-  private @Nullable Lineage lineageAt(String recorded, Address own, Destination destination)
+  /** Asks an earlier writer's server, which gets a password only if our own servers name it. */
+  private @Nullable Lineage lineageAt(String recorded, List<Address> given, Destination destination)
       throws IOException {
-    DeploymentOptions.Contact contact = DeploymentOptions.contactOf(recorded, own);
+    DeploymentOptions.Contact contact = DeploymentOptions.contactOf(recorded, given.getFirst());
     if (contact == null) {
       return null;
     }
-    List<Address> given = List.of(contact.address());
+    NamedServers named = new NamedServers(given, loginOfGiven(), login);
+    Login ofServers = login.onlyFor(named::contains);
+    List<Address> earlier = List.of(contact.address());
+    String name = contact.masterName();
     try {
-      return topologyOf(given, contact.masterName(), destination).lineageOfGroup(login);
+      return new Topology(
+              loginOfGiven().onlyFor(named::contains), earlier, name, !singleNode, destination)
+          .lineageOfGroup(ofServers);
     } catch (IOException e) {
       if (sentinelPasswordFile == null) {
         throw e;
       }
       // The earlier writer may have been given the server instead of its Sentinels.
-      return new Topology(login, given, contact.masterName(), !singleNode, destination)
-          .lineageOfGroup(login);
+      return new Topology(ofServers, earlier, name, !singleNode, destination)
+          .lineageOfGroup(ofServers);
     }
   }
 
@@ -175,7 +183,7 @@ public final class BackupCommand implements Callable<Integer> {
             owner,
             deployment.replaced(),
             () -> awaitMaster(() -> topology.lineage(login)),
-            recorded -> lineageAt(recorded, given.getFirst(), destination))
+            recorded -> lineageAt(recorded, given, destination))
         .acquire(!once, this::printLine);
     awaitMaster(() -> {
       topology.refresh();

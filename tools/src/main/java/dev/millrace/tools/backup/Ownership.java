@@ -148,8 +148,8 @@ final class Ownership {
         || !stored.holdsBackup()) {
       return false;
     }
-    if (!recorded.formerIds().isEmpty()
-        && servers.lineage().continues(stored, recorded.formerIds())) {
+    Lineage ours = servers.lineage();
+    if (!recorded.formerIds().isEmpty() && ours.continues(stored, recorded.formerIds())) {
       return false;
     }
     for (String address :
@@ -158,16 +158,16 @@ final class Ownership {
       try {
         theirs = earlier.lineageAt(address);
       } catch (IOException e) {
-        // A member of our group would have accepted our login.
-        if (e.getCause() instanceof ErrorReply reply
-            && reply.text().matches("(NOAUTH|WRONGPASS).*")) {
+        // A member of our group would have been sent our login, and have accepted it.
+        if ((e instanceof ErrorReply ? e : e.getCause()) instanceof ErrorReply reply
+            && reply.text().matches("(NOAUTH|WRONGPASS|NOPERM).*")) {
           return true;
         }
         continue;
       }
       // An unrelated server may have taken the address.
       if (theirs != null && theirs.continues(stored, Lineage.idsOf(stored))) {
-        return !theirs.isInGroupOf(servers.lineage());
+        return !theirs.isInGroupOf(ours);
       }
     }
     return false;

@@ -7,6 +7,7 @@ import dev.millrace.tools.resp.Login;
 import dev.millrace.tools.resp.RespConnection;
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -229,13 +230,22 @@ final class Topology implements Closeable {
     if (hasBeenMaster && !isMaster && info.number("master_port") > 0) {
       contacts.addFirst(contact.peer(info.text("master_host") + ":" + info.number("master_port")));
     }
-    for (int i = 0; isMaster && !info.text("slave" + i).isEmpty(); i++) {
-      String replica = info.text("slave" + i).replaceAll("ip=([^,]+),port=(\\d+),.*", "$1:$2");
-      if (replica.matches("[^=,]+:[1-9]\\d*")) {
-        contacts.add(contact.peer(replica));
-      }
+    if (isMaster) {
+      contacts.addAll(replicasOf(contact, info));
     }
     return contact;
+  }
+
+  /** The replicas that a server's {@code INFO replication} lists with a port. */
+  static List<Address> replicasOf(Address server, InfoText info) throws IOException {
+    List<Address> replicas = new ArrayList<>();
+    for (int i = 0; !info.text("slave" + i).isEmpty(); i++) {
+      String replica = info.text("slave" + i).replaceAll("ip=([^,]+),port=(\\d+),.*", "$1:$2");
+      if (replica.matches("[^=,]+:[1-9]\\d*")) {
+        replicas.add(server.peer(replica));
+      }
+    }
+    return replicas;
   }
 
   private Address askSentinel(Address contact, RespConnection sentinel) throws IOException {
@@ -264,7 +274,7 @@ final class Topology implements Closeable {
     return contact.peer(address.getFirst() + ":" + address.getLast());
   }
 
-  private static String field(Object reply, String name) {
+  static String field(Object reply, String name) {
     List<?> pairs = reply instanceof List<?> list ? list : List.of();
     for (int i = 0; i + 1 < pairs.size(); i += 2) {
       if (pairs.get(i).equals(name)) {

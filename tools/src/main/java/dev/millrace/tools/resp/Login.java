@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -61,6 +62,7 @@ public final class Login {
   private final Set<Address> withoutLogin = ConcurrentHashMap.newKeySet();
 
   private final Machine machine;
+  private Predicate<InetSocketAddress> getsCredentials = _ -> true;
 
   public Login() {
     this(Machine.SYSTEM);
@@ -83,9 +85,13 @@ public final class Login {
    */
   public RespConnection connect(Address address, int replySecondsMax) throws IOException {
     String secret = passwordFor(address);
-    RespConnection opened = open(address, replySecondsMax);
+    InetSocketAddress resolved = resolve(address);
+    RespConnection opened = open(address, resolved, replySecondsMax);
     try {
-      if (!withoutLogin.contains(address) || opened.request("PING") instanceof Reply.Failure) {
+      if (!getsCredentials.test(resolved)) {
+        opened.call("PING");
+      } else if (!withoutLogin.contains(address)
+          || opened.request("PING") instanceof Reply.Failure) {
         withoutLogin.remove(address);
         authenticate(opened, address, secret);
       }
@@ -121,9 +127,24 @@ public final class Login {
    * Returns a login for Sentinels: the same TLS options, the default user, and this password file.
    */
   public Login withPasswordFile(Path file) {
-    Login other = new Login();
+    Login other = withSameTls();
     other.user = "default";
     other.passwordFile = file;
+    return other;
+  }
+
+  /** Returns this login for the given servers. It connects to others without logging in. */
+  public Login onlyFor(Predicate<InetSocketAddress> servers) {
+    Login other = withSameTls();
+    other.user = user;
+    other.password = password;
+    other.passwordFile = passwordFile;
+    other.getsCredentials = servers;
+    return other;
+  }
+
+  private Login withSameTls() {
+    Login other = new Login(machine);
     other.tls = tls;
     other.authorities = authorities;
     other.certificate = certificate;
@@ -152,7 +173,7 @@ public final class Login {
 
   /** Sends no password, which a TLS port would receive in the clear. */
   private boolean answersPing(Address address) {
-    try (RespConnection probe = open(address, PROBE_SECONDS_MAX)) {
+    try (RespConnection probe = open(address, resolve(address), PROBE_SECONDS_MAX)) {
       // Some servers explain in plain text that they want TLS.
       return !(probe.request("PING") instanceof Reply.Failure error
           && error.text().matches("(?i)ERR.*\\b(TLS|SSL)\\b.*"));
@@ -191,11 +212,16 @@ public final class Login {
     }
   }
 
-  private RespConnection open(Address address, int replySecondsMax) throws IOException {
+  private static InetSocketAddress resolve(Address address) throws IOException {
     InetSocketAddress resolved = new InetSocketAddress(address.host(), address.port());
     if (resolved.isUnresolved()) {
       throw new IOException("unknown host '" + address.host() + "'");
     }
+    return resolved;
+  }
+
+  private RespConnection open(Address address, InetSocketAddress resolved, int replySecondsMax)
+      throws IOException {
     ClientTls secure = usesTls(address) ? new ClientTls(authorities, certificate, key) : null;
     try {
       return new RespConnection(

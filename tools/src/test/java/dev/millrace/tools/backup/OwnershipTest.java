@@ -158,6 +158,27 @@ class OwnershipTest {
   }
 
   @Test
+  void theFormerWritersServerShouldGetThePasswordOnlyIfOurServerNamesIt() throws Exception {
+    try (LiveServer production = start("production");
+        LiveServer staging = start("staging")) {
+      production.client().configSet("requirepass", "secret");
+      staging.client().configSet("requirepass", "secret");
+      accepted(production, "--password", "secret");
+      production.client().configResetStat();
+      assertThat(backUp(staging, "--password", "secret").err()).contains("--replace-deployment");
+      assertThat(production.client().info("commandstats")).doesNotContain("cmdstat_auth");
+
+      staging.client().configSet("masterauth", "secret");
+      staging.client().replicaof("127.0.0.1", production.port());
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> staging.client().info("replication").contains("master_link_status:up"));
+      accepted(staging, "--password", "secret");
+      accepted(production, "--password", "secret");
+    }
+  }
+
+  @Test
   void aServerShouldReclaimItsLegacyBackupFromAnotherDeployment() throws Exception {
     Path fixture = Path.of("src/test/resources/backup-0.2.0");
     copy(fixture.resolve("server"), root.resolve("production"));
