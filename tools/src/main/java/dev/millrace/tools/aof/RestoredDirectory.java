@@ -64,6 +64,15 @@ final class RestoredDirectory {
       }
     }
     Branch.Base base = point.base();
+    if (base != null) {
+      SkippedData skipped = new SkippedData();
+      point.branch().auxFields(base).forEach(skipped::restore);
+      if (skipped.hasUnsupportedTypes()) {
+        notes.accept(
+            "the base lacks data that a Millrace server had skipped: "
+                + String.join("; ", skipped.lines()));
+      }
+    }
     if (base != null && !SourceProgram.isMillrace(point.branch().auxFields(base))) {
       String unsupported = BaseSurvey.of(point.baseFile()).unsupported();
       if (!unsupported.isEmpty()) {

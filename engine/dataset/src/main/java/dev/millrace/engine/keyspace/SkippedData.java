@@ -27,6 +27,7 @@ public final class SkippedData {
 
   private static final Logger LOG = LoggerFactory.getLogger(SkippedData.class);
   private static final String AUX_PREFIX = "millrace-skipped-";
+  private static final String AUX_STANDING = AUX_PREFIX + "standing";
   private static final int TYPES_MAX = 64;
   private static final int EXAMPLES_MAX = 3;
   private static final int EXAMPLE_BYTES_MAX = 64;
@@ -52,6 +53,16 @@ public final class SkippedData {
     }
   }
 
+  /** Whether another server may still have the skipped data. The names are stored. */
+  private enum Standing {
+    /** Releases up to 0.9.0 stored only the counts. */
+    UNKNOWN,
+    /** The data was skipped here, or by a replica whose dataset this one has copied. */
+    LACKING,
+    /** The dataset has been a master's since, so it is all that its replicas can have. */
+    ACCEPTED
+  }
+
   private record Category(Kind kind, String type) {}
 
   private static final class Tally {
@@ -61,6 +72,7 @@ public final class SkippedData {
   }
 
   private Map<Category, Tally> tallies = new LinkedHashMap<>();
+  private Standing standing = Standing.UNKNOWN;
   private boolean allowed;
   private boolean predatesLaterTypes;
 
@@ -97,6 +109,9 @@ public final class SkippedData {
   public void count(Kind kind, String type, long keyAddress, int keyLength) {
     Tally tally = tally(kind, type.replace(' ', '-'));
     tally.count++;
+    if (kind != Kind.FAILED_WRITES) {
+      standing = Standing.LACKING;
+    }
     if (keyLength > 0 && tally.examples.size() < EXAMPLES_MAX) {
       String key = printable(keyAddress, keyLength);
       if (!tally.examples.contains(key)) {
@@ -116,6 +131,17 @@ public final class SkippedData {
   /** Whether anything was skipped because of its type. A write that failed does not count. */
   public boolean hasUnsupportedTypes() {
     return tallies.keySet().stream().anyMatch(each -> each.kind() != Kind.FAILED_WRITES);
+  }
+
+  /** Whether a replica with this dataset lacks data that the top master has. */
+  public boolean lacksMastersData() {
+    return (standing == Standing.LACKING || (standing == Standing.UNKNOWN && allowed))
+        && hasUnsupportedTypes();
+  }
+
+  /** Records that this is a master's dataset. The counts stay, for the operator. */
+  public void accept() {
+    standing = Standing.ACCEPTED;
   }
 
   /** Whether nothing was skipped. */
@@ -144,14 +170,21 @@ public final class SkippedData {
                     Long.toString(tally.count),
                     String.join(" ", tally.examples))
                 .strip()));
+    if (hasUnsupportedTypes() && standing != Standing.UNKNOWN) {
+      fields.put(AUX_STANDING, standing.name());
+    }
     if (!predatesLaterTypes) {
       fields.put(LaterType.MARK, "1");
     }
     return fields;
   }
 
-  /** Restores a count written by {@link #auxFields}, and ignores any other field. */
+  /** Restores a field written by {@link #auxFields}, and ignores any other field. */
   public void restore(String name, String value) {
+    if (name.equals(AUX_STANDING)) {
+      standing = value.equals(Standing.ACCEPTED.name()) ? Standing.ACCEPTED : Standing.LACKING;
+      return;
+    }
     if (!name.startsWith(AUX_PREFIX)
         || !value.matches("\\w+ [!-~]{1,80} \\d{1,18}( [!-~]{1,80}){0,3}")) {
       return;
@@ -238,6 +271,9 @@ public final class SkippedData {
     Map<Category, Tally> ours = tallies;
     tallies = other.tallies;
     other.tallies = ours;
+    Standing stood = standing;
+    standing = other.standing;
+    other.standing = stood;
     boolean predated = predatesLaterTypes;
     predatesLaterTypes = other.predatesLaterTypes;
     other.predatesLaterTypes = predated;

@@ -19,6 +19,7 @@ public final class PromotionRule {
   public enum Reason {
     INCOMPLETE,
     NEVER_SYNCED,
+    SKIPPED_DATA,
     DISCONNECTED,
     TOO_OLD,
     STALE,
@@ -53,6 +54,8 @@ public final class PromotionRule {
     return switch (reason) {
       case INCOMPLETE -> true;
       case NEVER_SYNCED, TOO_OLD -> kind != Kind.FORCED;
+      // The target of a FAILOVER cannot tell whether the operator has named it, or used FORCE.
+      case SKIPPED_DATA -> kind != Kind.FORCED || mechanism != Mechanism.CLUSTER;
       // Redis's Sentinel skips such a replica in a manual failover too.
       case DISCONNECTED -> kind != Kind.FORCED || mechanism == Mechanism.SENTINEL;
       case STALE -> kind == Kind.PLANNED;
@@ -67,6 +70,7 @@ public final class PromotionRule {
     return switch (reason) {
       case INCOMPLETE -> replica.content() == Content.INCOMPLETE;
       case NEVER_SYNCED -> replica.content() == Content.NEVER_SYNCED;
+      case SKIPPED_DATA -> replica.content() == Content.SKIPPED_DATA;
       case DISCONNECTED ->
           isJudgedByLink(replica) && replica.linkDownMillis() - dead > request.ageLimitMillis();
       case TOO_OLD -> replica.dataAgeMillis() - dead > request.ageLimitMillis();
@@ -82,10 +86,16 @@ public final class PromotionRule {
   private static String explanation(Reason reason, ReplicaFacts replica) {
     return switch (reason) {
       case INCOMPLETE ->
-          "it cannot serve all of its master's data: replication is stuck (see INFO replication), a write has failed, a full sync is incomplete, or a cluster node has keys outside database 0";
+          "it cannot serve all of its master's data: replication is stuck (see INFO replication), a"
+              + " write has failed, a full sync is incomplete, or a cluster node has keys outside"
+              + " database 0";
       case NEVER_SYNCED -> "it has never synced with this master";
+      case SKIPPED_DATA ->
+          "it has skipped data of unsupported types (see INFO persistence), which its promotion"
+              + " would erase";
       case DISCONNECTED ->
-          "the age of its data is unknown, and its link has been down for too long or has never been up";
+          "the age of its data is unknown, and its link has been down for too long or has never"
+              + " been up";
       case TOO_OLD -> "its data is " + ReplicaFacts.describeAge(replica.dataAgeMillis());
       case STALE ->
           "its data is "

@@ -36,6 +36,9 @@ public record ReplicaFacts(
     /** It has the master's writes up to the replica's offset. */
     COMPLETE,
 
+    /** It has those writes, apart from data of unsupported types. */
+    SKIPPED_DATA,
+
     /** It is not known to come from this master, as on a former master or an empty server. */
     NEVER_SYNCED,
 

@@ -34,6 +34,7 @@ class PromotionRuleTest {
     return switch (reason) {
       case INCOMPLETE -> facts(Content.INCOMPLETE, 0, 0, 0, null);
       case NEVER_SYNCED -> facts(Content.NEVER_SYNCED, 0, 0, 0, null);
+      case SKIPPED_DATA -> facts(Content.SKIPPED_DATA, 0, 0, 0, null);
       case DISCONNECTED -> facts(Content.COMPLETE, -1, 31, 0, null);
       case TOO_OLD -> facts(Content.COMPLETE, 31, 0, 0, null);
       case STALE -> facts(Content.COMPLETE, 11, 0, 11, null);
@@ -56,7 +57,10 @@ class PromotionRuleTest {
     for (Kind kind : Kind.values()) {
       String cell = cells[column++].strip();
       for (Mechanism mechanism : Mechanism.values()) {
-        boolean isRefused = cell.equals("REFUSED") || cell.equals("REFUSED BY " + mechanism);
+        boolean isRefused =
+            cell.equals("REFUSED")
+                || cell.equals("REFUSED BY " + mechanism)
+                || (cell.startsWith("ALLOWED BY ") && !cell.endsWith(" " + mechanism));
         assertThat(reason(withOnly(reason), new PromotionRequest(mechanism, kind, 0, 30_000)))
             .as("%s by %s", kind, mechanism)
             .isEqualTo(isRefused ? reason : null);
@@ -96,6 +100,7 @@ class PromotionRuleTest {
           SENTINEL, PLANNED,   STALE,        REPLICAOF NO ONE
           CLUSTER,  PLANNED,   UNWRITABLE,   CLUSTER FAILOVER FORCE
           CLUSTER,  AUTOMATIC, INCOMPLETE,   CLUSTER FAILOVER TAKEOVER
+          CLUSTER,  PLANNED,   SKIPPED_DATA, CLUSTER FAILOVER FORCE
           FAILOVER, PLANNED,   UNWRITABLE,   REPLICAOF NO ONE
           """)
   void aRefusalNamesTheMildestOverrideThatWorks(

@@ -199,12 +199,19 @@ final class ReplicaRole implements Role {
   public ReplicaFacts facts() {
     DataAge age = age();
     return new ReplicaFacts(
-        isComplete() ? Content.COMPLETE : Content.INCOMPLETE,
+        content(),
         age.stalenessMillis(),
         linkDownMillis(),
         age.lagMillis(),
         age.lagLimitMillis(),
         writeObstacle());
+  }
+
+  private Content content() {
+    if (!isComplete()) {
+      return Content.INCOMPLETE;
+    }
+    return stream.lacksSkippedData() ? Content.SKIPPED_DATA : Content.COMPLETE;
   }
 
   private long linkDownMillis() {

@@ -98,6 +98,7 @@ final class StreamOwnership {
     dataset.call.isOnReplica(false);
     stream.forgetSelected();
     dataset.keyspace.expiryMode(ExpiryMode.DELETE);
+    dataset.keyspace.skipped().accept();
     replication.promoted();
     if (!wouldKeepHistory()) {
       // Our dataset may differ from that of the old master's other replicas, so they need a full
@@ -112,6 +113,11 @@ final class StreamOwnership {
       condition.promoted(false);
       changeHistory(replication.history().fork(newId(), stream.offset()));
     }
+  }
+
+  /** Whether the dataset lacks keys or module data of types that Millrace does not support. */
+  boolean lacksSkippedData() {
+    return dataset.keyspace.skipped().lacksMastersData();
   }
 
   /** Whether other replicas could resume from this server after its promotion. */

@@ -6,6 +6,7 @@ import dev.millrace.engine.pipeline.Clock;
 import dev.millrace.engine.recovery.RdbHistory;
 import dev.millrace.engine.snapshot.RdbHeader;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,12 +20,19 @@ final class RdbHeaders {
   private final Keyspace keyspace;
   private final DatasetPosition position;
   private final ForeignDumps dumps;
+  private final BooleanSupplier isMaster;
 
-  RdbHeaders(Clock clock, Keyspace keyspace, DatasetPosition position, ForeignDumps dumps) {
+  RdbHeaders(
+      Clock clock,
+      Keyspace keyspace,
+      DatasetPosition position,
+      ForeignDumps dumps,
+      BooleanSupplier isMaster) {
     this.clock = clock;
     this.keyspace = keyspace;
     this.position = position;
     this.dumps = dumps;
+    this.isMaster = isMaster;
   }
 
   /** The header of an AOF base at {@code offset}. */
@@ -50,6 +58,10 @@ final class RdbHeaders {
   }
 
   private RdbHeader header(RdbHeader.@Nullable ReplicationPoint point, boolean isBase) {
+    if (isMaster.getAsBoolean()) {
+      // A replica that loads this file has all of its master's data, whatever was once skipped.
+      keyspace.skipped().accept();
+    }
     Map<String, String> auxFields = keyspace.skipped().auxFields();
     auxFields.putAll(keyspace.sourceFacts().auxFields());
     auxFields.putAll(dumps.auxFields());

@@ -85,7 +85,13 @@ public final class Storage implements StorageAtShutdown {
     CurrentAof aof = store.log();
 
     dumps = new ForeignDumps(environment, config, directories);
-    RdbHeaders headers = new RdbHeaders(dataset.clock, dataset.keyspace, position, dumps);
+    RdbHeaders headers =
+        new RdbHeaders(
+            dataset.clock,
+            dataset.keyspace,
+            position,
+            dumps,
+            () -> !config.replication.replicaof.value().isSet());
     snapshots =
         new Snapshots(
             dataset.keyspace,

@@ -187,7 +187,7 @@ public final class FullSyncs implements Slice {
 
   /** Whether this server is a replica that has skipped data which its master has. */
   boolean lacksSkippedData() {
-    return stream.isFollowing() && skipped.isAllowed() && skipped.hasUnsupportedTypes();
+    return stream.isFollowing() && skipped.lacksMastersData();
   }
 
   /** Whether a replica needs the running base, or the snapshot after it. */

@@ -24,10 +24,9 @@ import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.config.ReplicaOf;
-import dev.millrace.engine.config.ReplicationSettings;
 import dev.millrace.engine.core.ShutdownProgress;
 import dev.millrace.engine.core.StreamPosition;
-import dev.millrace.engine.keyspace.SkippedData;
+import dev.millrace.engine.promotion.ReplicaFacts;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.function.LongFunction;
@@ -73,8 +72,6 @@ public final class ReplicationCommands implements CommandGroup {
   private final Role role;
   private final Failover failover;
   private final ShutdownProgress shutdown;
-  private final ReplicationSettings settings;
-  private final SkippedData skipped;
   private final LongFunction<StreamPosition> position;
   private final CommandHandler otherReplicas;
 
@@ -89,8 +86,6 @@ public final class ReplicationCommands implements CommandGroup {
       Role role,
       Failover failover,
       ShutdownProgress shutdown,
-      ReplicationSettings settings,
-      SkippedData skipped,
       LongFunction<StreamPosition> position,
       CommandHandler otherReplicas) {
     this.otherReplicas = otherReplicas;
@@ -98,8 +93,6 @@ public final class ReplicationCommands implements CommandGroup {
     this.role = role;
     this.failover = failover;
     this.shutdown = shutdown;
-    this.settings = settings;
-    this.skipped = skipped;
     this.position = position;
   }
 
@@ -226,11 +219,11 @@ public final class ReplicationCommands implements CommandGroup {
       throw new CommandError(
           "ERR PSYNC FAILOVER can't be sent to a replica that cannot accept writes: " + reason);
     }
-    // A stock master ignores the priority, and would lose the skipped data in its full sync.
-    if (settings.replicaPriority.value() == 0 && skipped.hasUnsupportedTypes()) {
+    // The master may have chosen this replica by itself, and would lose that data in its full sync.
+    if (role.facts().content() == ReplicaFacts.Content.SKIPPED_DATA) {
       throw new CommandError(
-          "ERR PSYNC FAILOVER can't be sent to a replica that has replica-priority 0 and has"
-              + " skipped unsupported types. Name another replica with FAILOVER TO.");
+          "ERR PSYNC FAILOVER can't be sent to a replica that has skipped unsupported types. To"
+              + " accept the loss of that data, stop the writers and run REPLICAOF NO ONE on it.");
     }
     role.promote();
   }

@@ -80,11 +80,13 @@ public interface Role {
 
   /**
    * Whether the voters may elect this server. They elect only in-sync replicas, so they set no
-   * limit on the age.
+   * limit on the age. Skipped data does not count: all nodes of a group lack the same.
    */
   default boolean mayBePromoted() {
-    return PromotionRule.consents(
-        facts(), PromotionRequest.ofAnyAge(Mechanism.VOTERS, Kind.AUTOMATIC));
+    ReplicaFacts facts = facts();
+    return facts.content() == ReplicaFacts.Content.SKIPPED_DATA
+        || PromotionRule.consents(
+            facts, PromotionRequest.ofAnyAge(Mechanism.VOTERS, Kind.AUTOMATIC));
   }
 
   /** How old this replica's data is. */

@@ -205,8 +205,6 @@ public final class Serving implements AutoCloseable {
                 role,
                 failover,
                 core.shutdown(),
-                core.config().replication,
-                core.dataset().keyspace.skipped(),
                 offset -> position(role, offset),
                 call -> replicaList.run(call, self.get())),
             new MillraceCommand(

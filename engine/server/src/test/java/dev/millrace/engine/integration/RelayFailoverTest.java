@@ -24,11 +24,10 @@ class RelayFailoverTest {
   @ParameterizedTest
   @CsvSource({
     "0, VADD v VALUES 1 1 e, true",
-    "100, VADD v VALUES 1 1 e, false",
+    "100, VADD v VALUES 1 1 e, true",
     "0, SET k v, false"
   })
-  void onlyAReplicaWithPriority0ThatHasSkippedDataShouldRefuse(
-      String priority, String write, boolean refuses) {
+  void onlyAReplicaThatHasSkippedDataShouldRefuse(String priority, String write, boolean refuses) {
     byte[] stream = RequestWriter.encode(ISO_8859_1, List.of(write.split(" ", -1)));
     try (ScriptedMaster master =
             ScriptedMaster.start(link -> {
@@ -50,7 +49,7 @@ class RelayFailoverTest {
       RespClient formerMaster = relay.connect();
       formerMaster.send("PSYNC", ID, Integer.toString(stream.length + 1), "FAILOVER");
       if (refuses) {
-        assertThat(formerMaster.nextLine()).startsWith("-ERR").contains("replica-priority 0");
+        assertThat(formerMaster.nextLine()).startsWith("-ERR").contains("REPLICAOF NO ONE");
         assertThat(roleOf(relay)).isEqualTo("slave");
         relay.client().text("REPLICAOF", "NO", "ONE");
       }

@@ -303,6 +303,55 @@ class UnsupportedCommandTest {
     }
   }
 
+  private static long priorityOf(SimulatedServer replica) {
+    return replica.infoNumber("replication", "slave_priority");
+  }
+
+  @Simulated
+  @Test
+  void noReplicaBehindASkipMayBePromotedAlsoAfterARestart() {
+    try (ScriptedMaster master = sending(GOOD + ";ARSET series 1 1;SET k later");
+        SimulatedServer relay = SimulatedServer.start("skip-unsupported-types yes")) {
+      relay.beginToFollow(master.address());
+      eventually(() -> relay.client().wire("GET", "k").contains("later"));
+      assertThat(priorityOf(relay)).isZero();
+
+      try (SimulatedServer second = SimulatedServer.start(relay.replicaOf());
+          RespClient stock = second.connect()) {
+        second.awaitOffset(relay);
+        stock.call("REPLCONF", "listening-port", 7000);
+        assertThat(stock.wire("PSYNC", "?", -1)).startsWith("-NOMASTERLINK").contains("left out");
+
+        relay.stop();
+        second.stop();
+        second.restart(relay.replicaOf());
+        assertThat(second.client().text("GET", "k")).isEqualTo("later");
+        assertThat(priorityOf(second)).isZero();
+      }
+    }
+  }
+
+  @Simulated
+  @Test
+  void onceAnOperatorHasPromotedASkippingReplicaFailoversWorkAgain() {
+    try (ScriptedMaster master = sending(GOOD + ";ARSET series 1 1;SET k later");
+        SimulatedServer promoted = SimulatedServer.start("skip-unsupported-types yes")) {
+      promoted.beginToFollow(master.address());
+      eventually(() -> promoted.client().wire("GET", "k").contains("later"));
+      promoted.client().text("REPLICAOF", "NO", "ONE");
+
+      try (SimulatedServer next =
+          SimulatedServer.start(promoted.replicaOf(), "skip-unsupported-types yes")) {
+        next.awaitOffset(promoted);
+        assertThat(next.infoNumber("persistence", "skipped_commands")).isEqualTo(1);
+        assertThat(priorityOf(next)).isEqualTo(100);
+
+        promoted.beginToFollow(SimulatedServer.NOWHERE);
+        assertThat(priorityOf(promoted)).isEqualTo(100);
+      }
+    }
+  }
+
   @Simulated
   @Test
   void anErrorDuringAReplicasHandshakeShouldNotCountAsUnexpected() {

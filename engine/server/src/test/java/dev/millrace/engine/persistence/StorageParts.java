@@ -29,7 +29,7 @@ final class StorageParts {
     position = new DatasetPosition(system, store.stream, condition);
     position.history(StreamOnDisk.HISTORY);
     dumps = new ForeignDumps(system, store.config, new LogDirectories(system, store.config));
-    headers = new RdbHeaders(dataset.clock, dataset.keyspace, position, dumps);
+    headers = new RdbHeaders(dataset.clock, dataset.keyspace, position, dumps, () -> true);
     snapshots =
         new Snapshots(
             dataset.keyspace,
