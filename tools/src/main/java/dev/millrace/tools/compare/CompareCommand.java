@@ -30,13 +30,15 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "compare",
     description =
-        "Check that two servers or clusters hold the same data, and name keys that differ. Both keep serving meanwhile, and either may be Redis or Valkey.",
+        "Check that two servers or clusters hold the same data, and name keys that differ. Both"
+            + " keep serving meanwhile, and either may be Redis or Valkey.",
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {
       "0:equal, apart from any documented differences",
       "1:different, or the comparison failed",
       "2:invalid arguments",
-      "3:no difference found, but some keys were not compared, or expire later than on a Redis before 7.0"
+      "3:no difference found, but some keys were not compared, or expire later than on a Redis"
+          + " before 7.0"
     },
     mixinStandardHelpOptions = true)
 public final class CompareCommand implements Callable<Integer> {
@@ -54,13 +56,15 @@ public final class CompareCommand implements Callable<Integer> {
   @Option(
       names = "--scan",
       description =
-          "Compare by SCAN and reads, and name every key that differs. This is the default, except for two Millrace servers that replicate.")
+          "Compare by SCAN and reads, and name every key that differs. This is the default, except"
+              + " for two Millrace servers that replicate.")
   private boolean byScan;
 
   @Option(
       names = "--digest",
       description =
-          "Compare digests at one replication offset. A stock server must allow DEBUG DIGEST, which blocks it, and writes must be paused.")
+          "Compare digests at one replication offset. A stock server must allow DEBUG DIGEST, which"
+              + " blocks it, and writes must be paused.")
   private boolean byDigest;
 
   @Spec private @Nullable CommandSpec spec;
@@ -101,12 +105,14 @@ public final class CompareCommand implements Callable<Integer> {
         return compareKeys(first, second, hasStock, replicate);
       }
       String coverage = Coverage.ofNodes(first, second);
+      LibraryComparison libraries =
+          new LibraryComparison(List.of(first), List.of(second), catchUp(first, second, replicate));
       if (!hasStock) {
-        return compareDigests(new DigestFetch(first, second, timeoutSeconds), coverage);
+        return compareDigests(new DigestFetch(first, second, timeoutSeconds), libraries, coverage);
       }
       StockComparison.Result found = new StockComparison(first, second).compare();
       if (found.isConclusive()) {
-        return compareWithStock(found, coverage);
+        return compareWithStock(found, libraries.run(out), coverage);
       }
       String why = "the digests differ, but these servers compute DEBUG DIGEST in different ways";
       if (!mayScan(first) || !mayScan(second)) {
@@ -117,18 +123,20 @@ public final class CompareCommand implements Callable<Integer> {
     }
   }
 
-  private int compareDigests(DigestFetch digests, String coverage)
+  private int compareDigests(DigestFetch digests, LibraryComparison functions, String coverage)
       throws IOException, InterruptedException {
     DigestFetch.Pair all = digests.fetch("PARTS");
     DatasetDigest first = all.one();
     DatasetDigest second = all.other();
+    Verdict libraries = functions.run(out);
     // Compare the per-partition digests too. They cover expiry times and consumer groups, which
     // the overall digest omits.
     if (first.digest().equals(second.digest()) && first.parts().equals(second.parts())) {
-      out.printf(
-          "equal at offset %d: %d keys, digest %s%s%n",
-          first.offset(), first.keyCount(), first.digest(), coverage);
-      return CommandLine.ExitCode.OK;
+      return concludeEqualKeys(
+          "at offset %d: %d keys, digest %s"
+              .formatted(first.offset(), first.keyCount(), first.digest()),
+          libraries,
+          coverage);
     }
     out.printf(
         "different at offset %d: %d keys on the first server, %d on the second%s%n",
@@ -166,9 +174,11 @@ public final class CompareCommand implements Callable<Integer> {
       }
       announceCluster(first, left);
       announceCluster(second, right);
-      KeyComparison.CatchUp catchUp =
-          replicate ? new SharedStream(first, second, timeoutSeconds)::catchUp : () -> {};
-      KeyReport report = new KeyReport(out, replicate ? Coverage.ofNodes(first, second) : "");
+      KeyComparison.CatchUp catchUp = catchUp(first, second, replicate);
+      Verdict libraries =
+          new LibraryComparison(left.sessions(), right.sessions(), catchUp).run(out);
+      KeyReport report =
+          new KeyReport(out, libraries, replicate ? Coverage.ofNodes(first, second) : "");
       return new KeyComparison(left, right, catchUp, hasStock, report).run();
     }
   }
@@ -187,17 +197,36 @@ public final class CompareCommand implements Callable<Integer> {
     }
   }
 
-  private int compareWithStock(StockComparison.Result found, String coverage) {
-    boolean equal = found.one().equals(found.other());
-    if (equal) {
-      out.printf("equal at offset %d: DEBUG DIGEST %s%s%n", found.offset(), found.one(), coverage);
-    } else {
-      out.printf(
-          "different at offset %d: DEBUG DIGEST %s on the first server, %s on the second%s."
-              + " Finding the keys that differ requires --scan%n",
-          found.offset(), found.one(), found.other(), coverage);
+  private int compareWithStock(StockComparison.Result found, Verdict libraries, String coverage) {
+    if (found.one().equals(found.other())) {
+      return concludeEqualKeys(
+          "at offset %d: DEBUG DIGEST %s".formatted(found.offset(), found.one()),
+          libraries,
+          coverage);
     }
-    return equal ? CommandLine.ExitCode.OK : DIFFERENT;
+    out.printf(
+        "different at offset %d: DEBUG DIGEST %s on the first server, %s on the second%s."
+            + " Finding the keys that differ requires --scan%n",
+        found.offset(), found.one(), found.other(), coverage);
+    return DIFFERENT;
+  }
+
+  private int concludeEqualKeys(String digest, Verdict libraries, String coverage) {
+    String rest = " " + digest + LibraryComparison.summary(libraries) + coverage;
+    return switch (libraries) {
+      case DIFFERENT -> conclude("different" + rest, DIFFERENT);
+      case NOT_COMPARED -> conclude("incomplete" + rest, INCOMPLETE);
+      default -> conclude("equal" + rest, CommandLine.ExitCode.OK);
+    };
+  }
+
+  private int conclude(String line, int exitCode) {
+    out.println(line);
+    return exitCode;
+  }
+
+  private KeyComparison.CatchUp catchUp(Session first, Session second, boolean replicate) {
+    return replicate ? new SharedStream(first, second, timeoutSeconds)::catchUp : () -> {};
   }
 
   private static String digestOf(DatasetDigest of, DatasetDigest.Key key) {

@@ -21,15 +21,18 @@ final class KeyReport {
   private final PrintWriter out;
   private final Progress progress;
   private final Map<Verdict, Long> counts = new EnumMap<>(Verdict.class);
+  private final Verdict libraries;
   private final String coverage;
   private long delayMillisMax;
 
   /**
    * Creates an empty report.
    *
+   * @param libraries the verdict on the function libraries
    * @param coverage see {@link Coverage}
    */
-  KeyReport(PrintWriter out, String coverage) {
+  KeyReport(PrintWriter out, Verdict libraries, String coverage) {
+    this.libraries = libraries;
     this.out = out;
     this.coverage = coverage;
     this.progress = new Progress(line -> out.printf("%s%n", line).flush());
@@ -58,12 +61,13 @@ final class KeyReport {
   int finish() {
     if (count(Verdict.EXPIRES_LATER) > 0) {
       out.println(
-          "note: Redis before 7.0 replicates TTLs, not times. A key that is written during a full sync expires later on any replica, by up to the duration of that sync");
+          "note: Redis before 7.0 replicates TTLs, not times. A key that is written during a full"
+              + " sync expires later on any replica, by up to the duration of that sync");
     }
-    if (count(Verdict.DIFFERENT) > 0) {
+    if (count(Verdict.DIFFERENT) > 0 || libraries == Verdict.DIFFERENT) {
       return conclude("different", CompareCommand.DIFFERENT);
     }
-    if (count(Verdict.NOT_COMPARED) > 0) {
+    if (count(Verdict.NOT_COMPARED) > 0 || libraries == Verdict.NOT_COMPARED) {
       return conclude("incomplete", CompareCommand.INCOMPLETE);
     }
     return count(Verdict.EXPIRES_LATER) > 0
@@ -72,7 +76,7 @@ final class KeyReport {
   }
 
   private int conclude(String verdict, int exitCode) {
-    out.println(verdict + ": " + totals() + coverage);
+    out.println(verdict + ": " + totals() + LibraryComparison.summary(libraries) + coverage);
     return exitCode;
   }
 

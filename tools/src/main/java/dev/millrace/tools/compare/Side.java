@@ -49,6 +49,10 @@ final class Side implements AutoCloseable {
     return lacksDatabase ? List.of() : List.copyOf(nodes.values());
   }
 
+  List<Session> sessions() {
+    return nodes.values().stream().map(node -> node.session).toList();
+  }
+
   /** Whether a server belongs to both sides. */
   boolean overlaps(Side other) {
     return nodes.values().stream()

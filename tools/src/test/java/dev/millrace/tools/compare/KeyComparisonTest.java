@@ -111,7 +111,8 @@ class KeyComparisonTest {
     send(stock, "TDIGEST.ADD tdigest 2");
     send(
         ours,
-        "TDIGEST.ADD tdigest 3; PFDEBUG TODENSE hll; PFCOUNT hll; TOPK.ADD topk a; XREADGROUP GROUP group reader STREAMS stream 0");
+        "TDIGEST.ADD tdigest 3; PFDEBUG TODENSE hll; PFCOUNT hll; TOPK.ADD topk a; XREADGROUP GROUP"
+            + " group reader STREAMS stream 0");
     CommandLineRun run = compare(stock, ours);
     assertThat(run.out())
         .contains("documented difference: 'hll'", "equal: 12 keys match, 4 with a documented");
@@ -137,13 +138,34 @@ class KeyComparisonTest {
   }
 
   @Test
+  void aFunctionLibraryThatIsMissingOrDiffersShouldBeNamed() {
+    String code = "#!lua name=orders\nredis.register_function('f', function() end)";
+    try {
+      stock.client().call("FUNCTION", "LOAD", code);
+      CommandLineRun run = compare(stock, ours);
+      assertThat(run.out())
+          .contains("library 'orders': missing on the second", "different: 16 keys match;");
+      assertThat(run.status()).isEqualTo(1);
+
+      ours.client().call("FUNCTION", "LOAD", code + " -- later");
+      assertThat(compare(stock, ours).out()).contains("library 'orders': in the code");
+      ours.client().call("FUNCTION", "LOAD", "REPLACE", code);
+      assertThat(compare(stock, ours).status()).isZero();
+    } finally {
+      send(stock, "FUNCTION FLUSH");
+      send(ours, "FUNCTION FLUSH");
+    }
+  }
+
+  @Test
   void aKeyThatCannotBeReadShouldHaveItsOwnExitCode() {
     send(stock, "ACL SETUSER reader on >secret ~* +@read +info -lrange");
     CommandLineRun run =
         CommandLineRun.of("compare", "redis://reader:secret@" + address(stock), address(ours));
     assertThat(run.out())
         .as(run.err())
-        .contains("not compared: 'list'", "refused LRANGE: NOPERM", "incomplete: 15 keys");
+        .contains("not compared: 'list'", "refused LRANGE: NOPERM", "incomplete: 15 keys")
+        .contains("not compared: function libraries", "refused FUNCTION LIST: NOPERM");
     assertThat(run.status()).isEqualTo(3);
   }
 
