@@ -1,17 +1,18 @@
 package dev.millrace.tools.aof;
 
 import dev.millrace.aof.files.FileSegmentStore;
+import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.offline.BaseSurvey;
 import dev.millrace.engine.recovery.RdbAux;
+import java.io.BufferedOutputStream;
 import java.io.IOException;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.function.Consumer;
 
 /**
  * Writes a {@link RestorePoint} as the data directory of a stock server: {@code restore
@@ -25,12 +26,12 @@ import java.util.function.Consumer;
 final class RedisDirectory {
   /** The advice for a restore that has met data which Millrace does not support. */
   static final String HINT =
-      "To get all data back, restore into a directory with --for-redis, and load that with Redis or Valkey";
+      "To get all data back, restore into a directory with --for-redis, and load that with Redis or"
+          + " Valkey";
 
   private static final String BASE = "appendonly.aof.1.base.rdb";
   private static final String STREAM = "appendonly.aof.1.incr.aof";
   private static final String MANIFEST = "appendonly.aof.manifest";
-  private static final String COUNTERS = "doubtful-counters.txt";
   private static final int DEFAULT_DATABASES = 16;
 
   private final RestorePoint point;
@@ -38,7 +39,6 @@ final class RedisDirectory {
   private final SourceProgram program;
   private int highestDatabase;
   private boolean needsCluster;
-  private Set<String> doubtfulCounters = Set.of();
 
   private RedisDirectory(RestorePoint point) throws IOException {
     this.point = point;
@@ -68,17 +68,8 @@ final class RedisDirectory {
     return program;
   }
 
-  void write(Path data, Consumer<String> notes) throws IOException {
+  void write(Path data) throws IOException {
     RestoredDirectory.create(data, Branch.DIRECTORY, this::fill);
-    if (!doubtfulCounters.isEmpty() && !program.isValkey()) {
-      Path list = Files.write(data.resolve(COUNTERS), doubtfulCounters);
-      notes.accept(
-          "Redis replays HINCRBY from 0 if the field's expiry at that write has passed, so counters whose expiry was later extended or removed may be wrong. %s lists %s%d hashes: restore them again with --key and --into"
-              .formatted(
-                  list,
-                  doubtfulCounters.size() == RedisReplay.COUNTERS_MAX ? "the first " : "",
-                  doubtfulCounters.size()));
-    }
   }
 
   /**
@@ -111,10 +102,15 @@ final class RedisDirectory {
       for (int part = 0; part < point.parts(); part++) {
         point.read(part, (_, commands) -> replay.append(commands));
       }
+      if (!program.isValkey()) {
+        replay
+            .counters()
+            .correct(
+                point, new RequestWriter(new BufferedOutputStream(Channels.newOutputStream(file))));
+      }
       file.force(false);
       highestDatabase = Math.max(highestDatabase, replay.highestDatabase());
       needsCluster |= replay.needsCluster();
-      doubtfulCounters = replay.doubtfulCounters();
     }
     Files.writeString(store.path(MANIFEST), manifest);
     store.sync(MANIFEST);

@@ -7,10 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.BitSet;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -19,8 +16,8 @@ import java.util.stream.Stream;
  *
  * <p>While Redis loads an AOF, it treats a hash field as missing once the field's expiry has passed
  * by its own clock. HPERSIST then loses the field, so a command that postpones the expiry is put
- * before it. HSETEX loses its condition FXX, which held on the master. HINCRBY counts from 0, which
- * cannot be repaired without the dataset.
+ * before it. HSETEX loses its condition FXX, which held on the master. HINCRBY needs {@link
+ * RedisCounters}.
  *
  * <p>Owned by: one thread.
  */
@@ -31,16 +28,11 @@ final class RedisReplay {
   private static final List<String> BEFORE_REDIS_7 =
       List.of("expire", "pexpire", "setex", "psetex", "eval", "evalsha");
 
-  private static final int KEY_HASHES = 1 << 27;
   private static final int PIECE_BYTES = 8 << 20;
-
-  /** The most names that {@link #doubtfulCounters} returns. */
-  static final int COUNTERS_MAX = 100_000;
 
   private final WritableByteChannel file;
   private final boolean mayBeFromRedis6;
-  private final BitSet incrementedKeys = new BitSet();
-  private final Set<String> doubtfulCounters = new LinkedHashSet<>();
+  private final RedisCounters counters = new RedisCounters();
   private int highestDatabase;
   private boolean needsCluster;
 
@@ -133,17 +125,8 @@ final class RedisReplay {
         || command.isNamed("sflush")
         || command.isNamed("cluster")) {
       needsCluster = true;
-    } else if (command.isNamed("hincrby")) {
-      incrementedKeys.set(keyHash(command));
-    } else if ((command.isNamed("hpexpireat") || command.isNamed("hpersist"))
-        && incrementedKeys.get(keyHash(command))
-        && doubtfulCounters.size() < COUNTERS_MAX) {
-      doubtfulCounters.add(KeyText.of(command.text(1).getBytes(StandardCharsets.ISO_8859_1)));
     }
-  }
-
-  private static int keyHash(StreamCursor command) {
-    return Math.floorMod(command.text(1).hashCode(), KEY_HASHES);
+    counters.observe(command);
   }
 
   private void databasesFrom(StreamCursor command, int first) {
@@ -165,9 +148,8 @@ final class RedisReplay {
     return needsCluster;
   }
 
-  /** The printable names of the hashes whose fields' expiries were changed after an HINCRBY. */
-  Set<String> doubtfulCounters() {
-    return doubtfulCounters;
+  RedisCounters counters() {
+    return counters;
   }
 
   private void write(List<String> command) throws IOException {

@@ -393,7 +393,7 @@ public final class RestoreCommand implements Callable<Integer> {
       if (dryRun) {
         out.println(data + " would have the dataset as of " + points.get(i).describe());
       } else {
-        directories.get(i).write(data, this::note);
+        directories.get(i).write(data);
       }
     }
     if (dryRun) {

@@ -251,12 +251,16 @@ class StockDataTest {
   }
 
   @Test
-  void aCounterThatRedisMayReplayFromZeroShouldBeNamed() throws IOException {
+  void aCounterThatRedisMayReplayFromZeroShouldBeRestoredAtTheEnd() throws IOException {
     new Shard("", REDIS_8)
-        .write(
-            "HINCRBY hits f 1;HPEXPIREAT hits 1 FIELDS 1 f;HINCRBY other f 1;HINCRBY b f 1;HPERSIST b FIELDS 1 f");
-    assertThat(forRedis().out()).contains("HINCRBY", "2 hashes", "doubtful-counters.txt");
-    assertThat(root.resolve("new/doubtful-counters.txt")).hasContent("hits\nb\n");
+        .write("HINCRBY hits f 100;HPEXPIREAT hits 1 FIELDS 1 f;HINCRBY hits f 1")
+        .write("HPERSIST hits FIELDS 1 f;HINCRBY other f 1")
+        .write("SELECT 2;HINCRBY a f 7;RENAME a b;HPERSIST b FIELDS 1 f;RENAME b c");
+    assertThat(forRedis().err()).isEmpty();
+    assertThat(
+            Files.readString(restoredStream(), ISO_8859_1).replaceAll("\r\n([$*]\\d+\r\n)*", " "))
+        .contains("SELECT 0 RESTORE hits 0", "SELECT 2 RESTORE c 0")
+        .doesNotContain("RESTORE other");
   }
 
   @ParameterizedTest

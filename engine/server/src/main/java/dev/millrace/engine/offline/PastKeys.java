@@ -84,6 +84,11 @@ public final class PastKeys implements AutoCloseable {
       return linkedKeys().stream().filter(name -> !selects(name)).toList();
     }
 
+    /** Whether the value is a Redis hash. */
+    public boolean isHash() {
+      return Entry.type(entry) == Entry.HASH;
+    }
+
     /** The key's hash slot. */
     public int slot() {
       return SlotHashing.slot(Entry.keyAddress(entry), Entry.keyLength(entry));
