@@ -13,6 +13,9 @@ public record TimeMark(long offset, long millis, Origin origin) {
     MASTER,
 
     /** A replica's clock, when it received the writes. */
-    RECEIPT
+    RECEIPT,
+
+    /** The same for writes that a replica had missed, which may be older by any amount. */
+    LATE_RECEIPT
   }
 }

@@ -59,7 +59,7 @@ public final class TimeSearch {
     /** Whether a source takes over that knows better: a new master, or a replica's master. */
     boolean isHandover() {
       return from.branch != to.branch
-          || (from.mark.origin() == TimeMark.Origin.RECEIPT
+          || (from.mark.origin() != TimeMark.Origin.MASTER
               && to.mark.origin() == TimeMark.Origin.MASTER);
     }
   }

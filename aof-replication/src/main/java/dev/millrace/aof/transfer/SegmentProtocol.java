@@ -30,6 +30,8 @@ public final class SegmentProtocol {
   public static final String SEND = "segment";
   public static final String NONE = "NONE";
 
+  private static final String LATE = "LATE";
+
   /** Of an offer and of a time. A later release may add more. */
   private static final int FIELDS = 3;
 
@@ -49,7 +51,14 @@ public final class SegmentProtocol {
   }
 
   static String line(TimeMark mark) {
-    return "+" + mark.offset() + " " + mark.millis() + " " + mark.origin() + "\r\n";
+    String origin =
+        switch (mark.origin()) {
+          case MASTER -> "MASTER";
+          case RECEIPT -> "RECEIPT";
+          // In a field of its own, because the replica may not know that origin.
+          case LATE_RECEIPT -> "RECEIPT " + LATE;
+        };
+    return "+" + mark.offset() + " " + mark.millis() + " " + origin + "\r\n";
   }
 
   /** Parses an offer; null if the master has none. */
@@ -79,8 +88,11 @@ public final class SegmentProtocol {
   public static TimeMark parseMark(String line) throws IOException {
     String[] fields = fields(line);
     try {
+      boolean isLate = fields.length > 3 && fields[3].equals(LATE);
       return new TimeMark(
-          Long.parseLong(fields[0]), Long.parseLong(fields[1]), TimeMark.Origin.valueOf(fields[2]));
+          Long.parseLong(fields[0]),
+          Long.parseLong(fields[1]),
+          isLate ? TimeMark.Origin.LATE_RECEIPT : TimeMark.Origin.valueOf(fields[2]));
     } catch (IllegalArgumentException e) {
       throw unexpected(line);
     }

@@ -268,7 +268,7 @@ public final class BranchTimes {
 
   /** A pause that ends in a time of receipt may have been one of the link, not of the writes. */
   private static TimeMark.Origin originOfPause(TimeMark before, TimeMark next) {
-    return next.origin() == TimeMark.Origin.RECEIPT ? next.origin() : before.origin();
+    return next.origin() != TimeMark.Origin.MASTER ? next.origin() : before.origin();
   }
 
   /**
@@ -293,8 +293,9 @@ public final class BranchTimes {
     return before.offset();
   }
 
-  private void requireKnown(long millis, TimeMark before, TimeMark next) throws IOException {
-    if (before.millis() < millis && isGap(before, next)) {
+  private void requireKnown(long millis, TimeMark before, TimeMark following) throws IOException {
+    TimeMark next = endOfLateRun(following);
+    if ((before.millis() < millis || isLate(before)) && isGap(before, next)) {
       throw new IOException(
           "the times of the writes between "
               + Moment.of(before.millis())
@@ -304,8 +305,28 @@ public final class BranchTimes {
               + Moment.of(next.millis())
               + " (offset "
               + next.offset()
-              + ") are not known. Choose a time outside that period, or an offset; `millrace history` lists a key's offsets");
+              + ") are not known. Choose a time outside that period, or an offset; `millrace"
+              + " history` lists a key's offsets");
     }
+  }
+
+  private static boolean isLate(TimeMark mark) {
+    return mark.origin() == TimeMark.Origin.LATE_RECEIPT;
+  }
+
+  /** Passes over the timestamps of a replica's catch-up, because they date no write. */
+  private TimeMark endOfLateRun(TimeMark first) {
+    TimeMark last = first;
+    boolean hasBegun = false;
+    for (Iterator<TimeMark> marks = from(first.offset()); isLate(first) && marks.hasNext(); ) {
+      TimeMark mark = marks.next();
+      hasBegun |= mark.equals(first);
+      if (hasBegun && !isLate(mark)) {
+        break;
+      }
+      last = mark;
+    }
+    return last;
   }
 
   /**
@@ -335,7 +356,8 @@ public final class BranchTimes {
   }
 
   private boolean isGap(TimeMark before, TimeMark next) throws IOException {
-    if (TimeSpan.areClose(before, next)) {
+    if (before.offset() == next.offset()
+        || (TimeSpan.areClose(before, next) && !(isLate(before) && isLate(next)))) {
       return false;
     }
     long[] neutralBytes = {0};

@@ -153,7 +153,7 @@ public record RestorePoint(
         time == null
             ? "time unknown"
             : Moment.of(time.millis())
-                + (time.origin() == TimeMark.Origin.RECEIPT
+                + (time.origin() != TimeMark.Origin.MASTER
                     ? ", as received by a replica or backup; the master may have been further"
                     : "");
     return "replication offset " + offset + " (" + when + ")";

@@ -37,6 +37,7 @@ public final class WriteTimes {
   private final CurrentAof aof;
   private final Consumer<Runnable> executor;
   private final WriteBursts bursts;
+  private final LateReceipts late = new LateReceipts();
   private final ExecutorService files;
   // Held while the file is changed, which the fetching of older segments does too.
   private final ReentrantLock writing = new ReentrantLock();
@@ -66,6 +67,11 @@ public final class WriteTimes {
     this.bursts = new WriteBursts(clock::wallMillis, clock, this::store);
   }
 
+  /** A replica updates this before each {@link #observe}. */
+  public LateReceipts lateReceipts() {
+    return late;
+  }
+
   /** Records the current replication offset. Called at the end of every executor loop iteration. */
   public void observe() {
     SegmentedLog log = aof.log();
@@ -80,8 +86,8 @@ public final class WriteTimes {
       restorableSeen = -1;
       firstSeen = -1;
     }
-    TimeMark.Origin origin =
-        stream.isFollowing() ? TimeMark.Origin.RECEIPT : TimeMark.Origin.MASTER;
+    TimeMark.Origin receipt = late.take() ? TimeMark.Origin.LATE_RECEIPT : TimeMark.Origin.RECEIPT;
+    TimeMark.Origin origin = stream.isFollowing() ? receipt : TimeMark.Origin.MASTER;
     bursts.observe(stream.offset(), origin);
     if (restorableSeen != restorable) {
       if (restorableSeen < 0 && restorable == stream.offset()) {

@@ -135,7 +135,7 @@ public final class WriteTimesFile implements ReplayTimes {
             path, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
       long count = countBefore(file, mark.offset() + 1);
       TimeMark discarded = markAt(file, count);
-      if (discarded != null && mark.origin() == TimeMark.Origin.RECEIPT) {
+      if (discarded != null && mark.origin() != TimeMark.Origin.MASTER) {
         // Of the records at a divergence point, only the first dates writes that remain. The others
         // say that nothing was written until their time, which need not be true of the new master.
         long first = countBefore(file, mark.offset());
@@ -207,7 +207,7 @@ public final class WriteTimesFile implements ReplayTimes {
         !marks.isEmpty();
         marks = read(upTo + 1, MARKS_MAX)) {
       for (TimeMark mark : marks) {
-        if (mark.origin() != TimeMark.Origin.RECEIPT) {
+        if (mark.origin() == TimeMark.Origin.MASTER) {
           return upTo;
         }
         upTo = mark.offset();
@@ -330,14 +330,23 @@ public final class WriteTimesFile implements ReplayTimes {
       return null;
     }
     TimeMark.Origin origin =
-        bytes.getInt(at + 16) == 0 ? TimeMark.Origin.MASTER : TimeMark.Origin.RECEIPT;
+        switch (bytes.getInt(at + 16)) {
+          case 0 -> TimeMark.Origin.MASTER;
+          case 2 -> TimeMark.Origin.LATE_RECEIPT;
+          default -> TimeMark.Origin.RECEIPT;
+        };
     return new TimeMark(bytes.getLong(at), bytes.getLong(at + 8), origin);
   }
 
   private static void write(FileChannel file, long index, TimeMark mark) throws IOException {
     ByteBuffer record =
         ByteBuffer.allocate(RECORD_BYTES).putLong(mark.offset()).putLong(mark.millis());
-    record.putInt(mark.origin() == TimeMark.Origin.MASTER ? 0 : 1);
+    record.putInt(
+        switch (mark.origin()) {
+          case MASTER -> 0;
+          case RECEIPT -> 1;
+          case LATE_RECEIPT -> 2;
+        });
     record.putInt(crc(record, 0)).flip();
     while (record.hasRemaining()) {
       file.write(record, index * RECORD_BYTES + record.position());

@@ -126,6 +126,10 @@ public final class AgeWatch implements Periodic, AutoCloseable {
     long applied = storage.store().position().offset();
     age.updatePosition(storage.store().position().history(), received, applied);
     catchUp.update(received, applied);
+    storage
+        .writeTimes()
+        .lateReceipts()
+        .update(connection != null, age.lagMillis(), age.lagBytes(), clockMillis.getAsLong());
     if (session != null) {
       session.probe.received(received);
     } else if (connection != null) {

@@ -55,7 +55,8 @@ final class SegmentFetcher {
     static final Outcome NOT_HELD =
         new Outcome(
             FetchState.LIMITED,
-            "the master's AOF does not hold the segments; keep the master until the replicas that need them have returned");
+            "the master's AOF does not hold the segments; keep the master until the replicas that"
+                + " need them have returned");
 
     /** The refusal of a segment, where the AOF would have to hold {@code neededBytes} of stream. */
     static Outcome of(RetentionLimit limit, long neededBytes) {
@@ -66,7 +67,8 @@ final class SegmentFetcher {
                 "the volume has too little free space; make room for twice the %s that replicas need, and for a base"
                     .formatted(needed);
             case BAD_SEGMENT ->
-                "a later segment here is missing or corrupt; run BGREWRITEAOF, so that it is fetched again";
+                "a later segment here is missing or corrupt; run BGREWRITEAOF, so that it is"
+                    + " fetched again";
             case SIZE, MEMORY ->
                 "this server would not keep the %s that replicas need; raise %s"
                     .formatted(needed, limit.setting());
@@ -235,7 +237,7 @@ final class SegmentFetcher {
 
   /** Whether the master was a replica then, and received those writes after this node did. */
   private static boolean isLateReceipt(TimeMark mark, WriteTimesFile own) throws IOException {
-    TimeMark here = mark.origin() == TimeMark.Origin.RECEIPT ? own.firstFrom(mark.offset()) : null;
+    TimeMark here = mark.origin() != TimeMark.Origin.MASTER ? own.firstFrom(mark.offset()) : null;
     return here != null && here.millis() < mark.millis();
   }
 
