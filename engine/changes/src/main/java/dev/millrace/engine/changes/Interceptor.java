@@ -13,11 +13,13 @@ import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.plugin.TaggedPing;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.replication.ReplicaLinks;
+import dev.millrace.engine.snapshot.RdbFormat;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -84,6 +86,10 @@ final class Interceptor {
       case "xinfo|stream" -> interceptAt(2, this::refuseToCount, handler);
       case "xadd", "xdel", "xsetid", "xtrim", "xdelex", "xackdel", "xcfgset", "xidmprecord" ->
           interceptAt(1, this::refuseToWrite, handler);
+      case "rename", "renamenx", "copy" ->
+          interceptAt(2, unless(Interceptor::copiesStream, handler), handler);
+      case "restore", "restore-asking" ->
+          interceptAt(1, unless(Interceptor::restoresStream, handler), handler);
       case "xnack" -> interceptAt(1, this::refuseToRelease, handler);
       case "ping" -> new TaggedPing(StreamState.MARKER).around(handler, this::receiveGroups);
       case "cluster|reset" ->
@@ -132,6 +138,34 @@ final class Interceptor {
     }
   }
 
+  /** Refuses a command that would create a real stream, which readers would get instead. */
+  private Handler unless(Predicate<Call> createsStream, CommandHandler handler) {
+    return call -> {
+      if (createsStream.test(call)) {
+        throw new CommandError(
+            "ERR a stream named "
+                + displayName()
+                + " would hide the change stream; choose another name");
+      }
+      handler.run(call);
+    };
+  }
+
+  private static boolean copiesStream(Call call) {
+    return holdsStream(call, 1);
+  }
+
+  private static boolean restoresStream(Call call) {
+    return call.length(3) > 0
+        && RdbFormat.typeName(Memory.getByte(call.address(3)) & 0xff).startsWith("stream");
+  }
+
+  private static boolean holdsStream(Call call, int key) {
+    long entry =
+        call.database().findQuietly(call.address(key), call.length(key), call.keyHash(key));
+    return entry != 0 && Entry.type(entry) == Entry.STREAM;
+  }
+
   private CommandHandler interceptAt(int key, Handler action, CommandHandler otherwise) {
     return call -> {
       if (isChangeStreamKey(call, key)) {
@@ -153,9 +187,7 @@ final class Interceptor {
   }
 
   private boolean isRealStream(Call call, int key) {
-    long entry =
-        call.database().findQuietly(call.address(key), call.length(key), call.keyHash(key));
-    if (entry == 0 || Entry.type(entry) != Entry.STREAM) {
+    if (!holdsStream(call, key)) {
       return false;
     }
     int database = call.client().database();

@@ -4,6 +4,7 @@ import static dev.millrace.engine.changes.Node.KEY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.changes.Node.Change;
+import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.RespClient;
@@ -244,16 +245,32 @@ class ReadersTest {
 
   @Test
   void theChangeStreamShouldNotHideARedisStreamWithTheSameKey() {
+    try (InProcessServer master = InProcessServer.start()) {
+      master.client().call("SELECT", 4);
+      master.client().call("XADD", KEY, "1-1", "order", 17);
+      node.text("REPLICAOF", "127.0.0.1", master.port());
+      Node.until(() -> node.info("master_link_status").equals("up"));
+      node.promote();
+    }
     node.text("SELECT", 4);
-    node.text("XADD", "orders", "1-1", "order", 17);
-    node.text("RENAME", "orders", KEY);
 
     assertThat(node.text("XADD", KEY, "2-1", "order", 18)).isEqualTo("2-1");
-    node.restart();
-
-    assertThat(node.read("0", 10)).hasSize(3);
-    node.text("SELECT", 4);
     assertThat(node.read("0", 10)).extracting(Change::id).containsExactly("1-1", "2-1");
+  }
+
+  @Test
+  void aClientShouldNotHideTheChangeStreamBehindARedisStream() {
+    node.text("XADD", "orders", "1-1", "order", 17);
+    Object payload = Objects.requireNonNull(node.server.client().call("DUMP", "orders"));
+
+    for (String command : List.of("RENAME", "RENAMENX", "COPY")) {
+      assertThat(node.wire(command, "orders", KEY)).contains("would hide the change stream");
+    }
+    assertThat(node.wire("RESTORE", KEY, 0, payload)).contains("would hide the change stream");
+
+    node.text("SET", "text", 1);
+    assertThat(node.text("RENAME", "text", KEY)).isEqualTo("OK");
+    assertThat(node.read("0", 10)).hasSize(3);
   }
 
   @Test
