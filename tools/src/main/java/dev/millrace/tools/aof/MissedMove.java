@@ -26,6 +26,12 @@ public record MissedMove(
         .formatted(Moment.of(endMillis), target, ShardSlots.ranges(slots));
   }
 
+  /** Whether keys may have left before the source's stream begins, which then shows no DEL. */
+  boolean precedesBaseOf(RestorePoint from) throws IOException {
+    TimeMark base = from.branch().times().firstFrom(from.segments().getFirst().start());
+    return base != null && base.millis() > endMillis;
+  }
+
   /**
    * Whether the source deleted a selected key of these slots that the target's backup did not get.
    * A stock server's MIGRATE looks like any DEL, so within the clock skew that counts only if keys

@@ -39,7 +39,10 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "restore",
     description =
-        "Point-in-time recovery: restore the dataset as of any moment since the oldest base, after verifying checksums. Restores everything into a new data directory, or selected keys into a running server, whose other keys are left unchanged. Also imports an RDB file into a running server or cluster.",
+        "Point-in-time recovery: restore the dataset as of any moment since the oldest base, after"
+            + " verifying checksums. Restores everything into a new data directory, or selected"
+            + " keys into a running server, whose other keys are left unchanged. Also imports an"
+            + " RDB file into a running server or cluster.",
     mixinStandardHelpOptions = true,
     sortOptions = false)
 public final class RestoreCommand implements Callable<Integer> {
@@ -72,20 +75,23 @@ public final class RestoreCommand implements Callable<Integer> {
       names = "--into",
       paramLabel = "HOST:PORT",
       description =
-          "Restore the keys into this running server or its cluster, replacing keys of the same name. Also a redis:// or rediss:// URL.")
+          "Restore the keys into this running server or its cluster, replacing keys of the same"
+              + " name. Also a redis:// or rediss:// URL.")
   private @Nullable String server;
 
   @Option(
       names = "--replica-of",
       paramLabel = "HOST:PORT",
       description =
-          "Make NEW the directory of a new replica of this master, which continues by partial resync.")
+          "Make NEW the directory of a new replica of this master, which continues by partial"
+              + " resync.")
   private @Nullable String master;
 
   @Option(
       names = "--for-redis",
       description =
-          "Make NEW a directory for the source's own program (Valkey, or Redis 7.0 or later), with all types and commands, also those that Millrace lacks.")
+          "Make NEW a directory for the source's own program (Valkey, or Redis 7.0 or later), with"
+              + " all types and commands, also those that Millrace lacks.")
   private boolean forRedis;
 
   @Mixin private final KeyChoice choice = new KeyChoice();
@@ -108,7 +114,8 @@ public final class RestoreCommand implements Callable<Integer> {
   @Option(
       names = "--if-exists",
       description =
-          "If the bucket's prefix holds no backup yet, or DIR does not exist, restore nothing and exit with code 0. A bucket that is missing or cannot be read is still an error.")
+          "If the bucket's prefix holds no backup yet, or DIR does not exist, restore nothing and"
+              + " exit with code 0. A bucket that is missing or cannot be read is still an error.")
   private boolean ifExists;
 
   @Mixin private final Login login = new Login();
@@ -260,6 +267,11 @@ public final class RestoreCommand implements Callable<Integer> {
     for (MissedMove move : SlotHistory.of(location).missedMoves(ends)) {
       RestorePoint source = byName.get(move.source());
       RestorePoint target = Objects.requireNonNull(byName.get(move.target()));
+      if (source != null && move.precedesBaseOf(source)) {
+        throw new IOException(
+            "%s, before the base of %s was taken. Take a new backup, or restore each shard's subdirectory by itself"
+                .formatted(move.message(), move.source()));
+      }
       if (move.isCertain()
           || (source != null && move.losesKeys(source, target, choice.selection()))) {
         throw new IOException(move.message() + ". Choose an earlier time with --to");
@@ -407,7 +419,8 @@ public final class RestoreCommand implements Callable<Integer> {
       SourceProgram program = directories.get(i).program();
       String options = RedisDirectory.options(directories) + cluster.write(i, data);
       out.printf(
-          "%s has the dataset as of %s. It needs %s, with the source's modules and their settings. To serve it, run:%n",
+          "%s has the dataset as of %s. It needs %s, with the source's modules and their settings."
+              + " To serve it, run:%n",
           data, points.get(i).describe(), program.requirement());
       printCommand(program.executable(), data, options);
     }
@@ -458,7 +471,9 @@ public final class RestoreCommand implements Callable<Integer> {
       }
       if (!choice.wantsOnlyKeys() && keys.hasFunctionLibraries() && server != null) {
         throw new IOException(
-            "--into restores the keys, but not the function libraries. Restore into a directory, and copy them with FUNCTION DUMP and FUNCTION RESTORE; or ask for keys only, with --keys '*'");
+            "--into restores the keys, but not the function libraries. Restore into a directory,"
+                + " and copy them with FUNCTION DUMP and FUNCTION RESTORE; or ask for keys only,"
+                + " with --keys '*'");
       }
     }
   }
@@ -500,7 +515,8 @@ public final class RestoreCommand implements Callable<Integer> {
       throw new ParameterException(
           line,
           file
-              + " is not a directory. An RDB file requires --into, and excludes NEW, --to and --to-offset");
+              + " is not a directory. An RDB file requires --into, and excludes NEW, --to and"
+              + " --to-offset");
     }
     try (KeySender sender = connect()) {
       new RdbImport(file, choice, this::report)

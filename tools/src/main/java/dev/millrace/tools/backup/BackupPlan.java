@@ -15,8 +15,22 @@ import java.util.concurrent.CountDownLatch;
  * @param stop the latch that stops all backups when it is counted down
  */
 record BackupPlan(
-    Login login, RetentionOptions retention, boolean once, boolean compress, CountDownLatch stop) {
+    Login login,
+    RetentionOptions retention,
+    boolean once,
+    boolean compress,
+    CountDownLatch stop,
+    CommonEnd end) {
   private static final int REPLY_SECONDS_MAX = 10;
+
+  BackupPlan(
+      Login login,
+      RetentionOptions retention,
+      boolean once,
+      boolean compress,
+      CountDownLatch stop) {
+    this(login, retention, once, compress, stop, new CommonEnd());
+  }
 
   RespConnection connect(Address address) throws IOException {
     return login.connect(address, REPLY_SECONDS_MAX);

@@ -83,6 +83,11 @@ final class MasterClock implements AutoCloseable {
     return firstSampledOffset;
   }
 
+  /** Makes the next poll count as the first. */
+  void sampleAgain() {
+    firstSampledOffset = -1;
+  }
+
   /** Fetches new timestamps from the server. After a failure, the next call reconnects. */
   void poll() throws IOException {
     try {

@@ -41,6 +41,14 @@ final class ShardBackup {
    */
   private static final int SUCCESSOR_ATTEMPTS = 5;
 
+  /** The progress of {@code --once}. Only a cluster's shard gets beyond the first. */
+  private enum Phase {
+    CATCHING_UP,
+    /** It goes on copying the stream until the {@link CommonEnd}. */
+    AWAITING_OTHERS,
+    ENDING
+  }
+
   private final BackupPlan plan;
   private final MasterSource source;
   private final BackupTarget target;
@@ -51,6 +59,7 @@ final class ShardBackup {
   private final SourceAge sourceAge;
   private final SyncMode mode = new SyncMode();
   private final RetryDelay retryDelay = new RetryDelay();
+  private Phase phase = Phase.CATCHING_UP;
   private long polledNanos;
   private boolean isMasterShuttingDown;
   private int successorAttemptsLeft;
@@ -65,6 +74,9 @@ final class ShardBackup {
     this.warnings = new Trouble(report);
     this.counted = new Trouble(report);
     this.sourceAge = new SourceAge(report);
+    if (plan.once()) {
+      plan.end().awaits(target);
+    }
   }
 
   /**
@@ -105,6 +117,8 @@ final class ShardBackup {
           pauseAfterFailure(master, cause);
         }
       }
+    } finally {
+      plan.end().arrived(target, System.nanoTime());
     }
     if (end >= 0) {
       report.accept("the backup ends at replication offset " + end);
@@ -270,20 +284,25 @@ final class ShardBackup {
     long prunedNanos = System.nanoTime() - MINUTE_NANOS;
     while (true) {
       onWait.run();
-      long wanted = session.clock.firstSampledOffset();
-      boolean caughtUp = plan.once() && wanted >= 0 && writer.received() >= wanted;
+      boolean caughtUp = plan.once() && hasCaughtUp(session);
       if (caughtUp || System.nanoTime() - committedNanos >= COMMIT_NANOS) {
         awaitListingOfTargets(session, onWait);
         committedNanos = System.nanoTime();
         writer.commit(session.clock.takeUpTo(writer.received()));
         acknowledge(session);
         writer.rollIfOld();
-        if (renewBase(session) || caughtUp || System.nanoTime() - prunedNanos >= MINUTE_NANOS) {
+        if ((phase == Phase.CATCHING_UP && renewBase(session))
+            || caughtUp
+            || System.nanoTime() - prunedNanos >= MINUTE_NANOS) {
           prunedNanos = System.nanoTime();
           target.prune(plan.retention());
         }
         if (caughtUp && !session.renewal.isInProgress()) {
-          return;
+          if (phase == Phase.ENDING || source.listedNodes() == null) {
+            return;
+          }
+          phase = Phase.AWAITING_OTHERS;
+          plan.end().arrived(target, System.nanoTime());
         }
       }
       store(session, buffer, session.link.read(buffer, 0, buffer.length));
@@ -292,6 +311,15 @@ final class ShardBackup {
         acknowledge(session);
       }
     }
+  }
+
+  private boolean hasCaughtUp(Session session) {
+    if (phase == Phase.AWAITING_OTHERS && plan.end().isDue(System.nanoTime())) {
+      phase = Phase.ENDING;
+      session.clock.sampleAgain();
+    }
+    long wanted = session.clock.firstSampledOffset();
+    return phase != Phase.AWAITING_OTHERS && wanted >= 0 && session.writer.received() >= wanted;
   }
 
   /** See {@link ListedNodes}. With {@code --once}, the poll at the end serves instead. */

@@ -53,6 +53,11 @@ class StockDataTest {
     long second = START;
 
     Shard(String name, String base) throws IOException {
+      this(name, base, 0);
+    }
+
+    Shard(String name, String base, int firstSecond) throws IOException {
+      second += firstSecond;
       path = Files.createDirectories(root.resolve("backup").resolve(name));
       BackupDirectory directory = new BackupDirectory(path, _ -> {});
       directory.begin(ID, 1, 0, out -> out.write(rdb(base)));
@@ -268,7 +273,8 @@ class StockDataTest {
     "RESTORE-ASKING k 0 payload, RESTORE-ASKING l 0 payload, 0",
     "CLUSTER SYNCSLOTS CONF ASM-TASK id:a:b:import:connecting:1-2,"
         + "CLUSTER SYNCSLOTS CONF ASM-TASK id:a:b:import:completed:1-2, 1",
-    "CLUSTER SYNCSLOTS ESTABLISH SOURCE a NAME id, CLUSTER SYNCSLOTS FINISH STATE SUCCESS NAME id, 1"
+    "CLUSTER SYNCSLOTS ESTABLISH SOURCE a NAME id, CLUSTER SYNCSLOTS FINISH STATE SUCCESS NAME id,"
+        + " 1"
   })
   void redisShouldGetAClusterOnlyOutsideResharding(String first, String last, int statusBetween)
       throws IOException {
@@ -423,6 +429,14 @@ class StockDataTest {
     recordImport(10);
 
     assertThat(forRedis().out()).contains("-p 7001 CLUSTER SETSLOT 3300 IMPORTING");
+  }
+
+  @Test
+  void aTargetThatEndsBeforeTheBaseOfItsSourceShouldBeRefused() throws IOException {
+    new Shard("shard-a", REDIS_8, 20).write("SET k v");
+    new Shard("shard-b", REDIS_8).pass(9);
+    recordImport(0, "3300");
+    assertThat(restore("--dry-run").err()).contains("keys may be missing", "before the base");
   }
 
   @Test
