@@ -18,7 +18,11 @@ record Address(String host, String ip, int port) {
    * address.
    */
   boolean isSameAs(Address other) {
-    boolean isSameHost = host.equalsIgnoreCase(other.host);
-    return port == other.port && (isSameHost || !ip.isEmpty() && ip.equals(other.ip));
+    return isWrittenAs(other) || port == other.port && !ip.isEmpty() && ip.equals(other.ip);
+  }
+
+  /** Whether both have the same host and port, whatever the hosts resolve to. */
+  boolean isWrittenAs(Address other) {
+    return port == other.port && host.equalsIgnoreCase(other.host);
   }
 }

@@ -153,7 +153,8 @@ final class ConfigurationReader {
         }
         Master master = master(line.get(1));
         Address address = address(line);
-        if (master.replicaAt(address) != null) {
+        // Two names may resolve to one address while DNS records are being updated.
+        if (master.replicas.stream().anyMatch(known -> known.address.isWrittenAs(address))) {
           throw new Refusal("Duplicate hostname and port for replica.");
         }
         roster.addReplica(master, address);

@@ -34,11 +34,11 @@ final class ConfigurationWriter {
     return lines.all;
   }
 
-  private static void addSettings(Master master, Lines lines) {
+  private void addSettings(Master master, Lines lines) {
     String name = master.name();
     Settings settings = master.settings;
     Address address = master.currentAddress();
-    lines.add("monitor", name, address.host(), address.port(), settings.quorum);
+    lines.add("monitor", name, names.saved(address), address.port(), settings.quorum);
     boolean isDefault = settings.downAfter == Period.DEFAULT_DOWN_AFTER.defaultMillis();
     lines.addUnless(isDefault, "down-after-milliseconds", name, settings.downAfter);
     isDefault = settings.failoverTimeout == Period.DEFAULT_FAILOVER_TIMEOUT.defaultMillis();
@@ -53,7 +53,7 @@ final class ConfigurationWriter {
     lines.addUnless(!settings.allowsEmptyMaster, "allow-empty-master", name, "yes");
   }
 
-  private static void addState(Master master, Lines lines) {
+  private void addState(Master master, Lines lines) {
     String name = master.name();
     lines.add("config-epoch", name, master.configEpoch);
     lines.add("leader-epoch", name, master.vote.epoch());
@@ -62,16 +62,16 @@ final class ConfigurationWriter {
       // During a failover, list the old master as a replica in place of the promoted replica.
       boolean isMaster = replica.address.isSameAs(master.currentAddress());
       Address address = isMaster ? master.address : replica.address;
-      // Skip duplicates, which would be rejected at startup. Two host names may now resolve to one
-      // address.
+      // Two host names may now resolve to one address, which a stock Sentinel may reject at
+      // startup.
       if (known.stream().noneMatch(address::isSameAs)) {
-        lines.add("known-replica", name, address.host(), address.port());
+        lines.add("known-replica", name, names.saved(address), address.port());
         known.add(address);
       }
     }
     for (Peer peer : master.peers) {
       Address address = peer.address;
-      lines.add("known-sentinel", name, address.host(), address.port(), peer.runId);
+      lines.add("known-sentinel", name, names.saved(address), address.port(), peer.runId);
     }
     master.settings.renamed.forEach(
         (command, other) -> lines.add("rename-command", name, command, other));

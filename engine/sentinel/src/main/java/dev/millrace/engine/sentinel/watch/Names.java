@@ -44,6 +44,12 @@ final class Names {
     return areAnnounced || address.ip().isEmpty() ? address.host() : address.ip();
   }
 
+  /** The host to save. Once resolve-hostnames has been turned off, a start would refuse a name. */
+  String saved(Address address) {
+    boolean isAccepted = areResolved || !IpText.of(address.host()).isEmpty();
+    return isAccepted || address.ip().isEmpty() ? address.host() : address.ip();
+  }
+
   /** The name of an instance; a replica is named by its address. */
   String of(Instance instance) {
     return switch (instance) {

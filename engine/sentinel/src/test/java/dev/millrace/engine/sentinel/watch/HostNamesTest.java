@@ -82,6 +82,35 @@ class HostNamesTest {
   }
 
   @Test
+  void aStartKeepsTwoReplicasWhoseNamesResolveToOneAddressForNow() {
+    FakeWorld world = new FakeWorld();
+    world.hosts.put("cache-1", "10.0.0.3");
+    world.hosts.put("cache-2", "10.0.0.3");
+    world.configure(
+        "resolve-hostnames yes",
+        "monitor m 10.0.0.1 6379 1",
+        "known-replica m cache-1 6379",
+        "known-replica m cache-2 6379");
+    world.sentinel.start();
+
+    world.hosts.put("cache-2", "10.0.0.4");
+    FakeServer moved = world.server("10.0.0.4", 6379);
+    world.advance(2_000);
+    assertThat(moved.connections).hasSize(2);
+  }
+
+  @Test
+  void theFileHasNoHostNamesOnceTheyAreNoLongerResolved() {
+    FakeWorld world = watching("known-replica m redis-1 6379");
+    world.call("config", "set", "resolve-hostnames", "no");
+
+    assertThat(world.sentinel.lines())
+        .contains(
+            List.of("monitor", "m", "10.0.0.1", "6379", "1"),
+            List.of("known-replica", "m", "10.0.0.2", "6379"));
+  }
+
+  @Test
   void shouldRejectUnresolvableHostNames() {
     FakeWorld world = watching();
     Reply refusal = new Reply.Failure("ERR Invalid IP address or hostname specified");
