@@ -11,7 +11,7 @@ import java.util.List;
 
 /**
  * One address in the {@code bind} directive. {@code *} means all IPv4 addresses. {@code ::} means
- * all IPv6 addresses; it also covers IPv4, unless the directive lists specific IPv4 addresses.
+ * all IPv6 addresses.
  *
  * @param text the address as written; a leading hyphen marks it as optional
  * @param all all addresses in the directive
@@ -50,27 +50,9 @@ public record BindName(String text, List<String> all) {
     return bare().equals("::*") || bare().matches("0*:[0:]*:0*");
   }
 
-  /** Whether {@code bind} lists an IPv4 address. As in Redis, a host name counts as IPv4. */
-  private boolean listsIpv4() {
-    return all.stream().anyMatch(name -> !name.contains(":"));
-  }
-
-  /**
-   * Whether this IPv6 wildcard must not accept IPv4 clients. That is the case if {@code bind} also
-   * lists specific IPv4 addresses, as in {@code bind 127.0.0.1 ::}.
-   */
+  /** Whether this is the IPv6 wildcard, and does not share its socket with the IPv4 wildcard. */
   public boolean isIpv6Only() {
-    return isIpv6Wildcard()
-        && listsIpv4()
-        && entries(all).stream().noneMatch(BindName::isIpv4Wildcard);
-  }
-
-  /**
-   * Whether this socket accepts IPv4 clients although {@code bind} lists no IPv4 address. That
-   * happens with the IPv6 wildcard. Redis would accept only IPv6 clients there.
-   */
-  boolean addsIpv4() {
-    return isIpv6Wildcard() && !listsIpv4();
+    return isIpv6Wildcard() && entries(all).stream().noneMatch(BindName::isIpv4Wildcard);
   }
 
   /** The address to bind. */

@@ -61,12 +61,6 @@ final class Listeners {
   private void listen(BindName name, int port) throws IOException {
     try {
       tcp.add(binder.bind(name.at(port), name.isIpv6Only()));
-      if (name.addsIpv4()) {
-        LOG.warn(
-            "bind {} also accepts IPv4 clients on every address, unlike in Redis. To prevent that,"
-                + " add an IPv4 address such as 127.0.0.1 to bind.",
-            name.text());
-      }
     } catch (IOException e) {
       if (!name.maySkip()) {
         throw new IOException(

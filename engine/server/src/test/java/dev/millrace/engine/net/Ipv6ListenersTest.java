@@ -45,9 +45,9 @@ class Ipv6ListenersTest {
     "* -::*, 127.0.0.1 127.0.0.2 ::1",
     "* -127.0.0.1, 127.0.0.1 127.0.0.2",
     "* ::1, 127.0.0.1 127.0.0.2 ::1",
-    "::, 127.0.0.1 127.0.0.2 ::1"
+    "::, ::1"
   })
-  void theIpv6WildcardShouldBeDualStackUnlessIpv4IsBound(String bind, String hosts)
+  void theIpv6WildcardShouldAcceptIpv4OnlyBesideTheIpv4Wildcard(String bind, String hosts)
       throws IOException {
     Properties reachable = probe(bind);
     for (TransportChoice transport : TransportChoice.values()) {

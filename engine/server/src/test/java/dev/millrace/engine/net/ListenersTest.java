@@ -41,9 +41,10 @@ class ListenersTest {
     "127.0.0.1 ::0, 127.0.0.1 ::-only",
     "* -::*, ::",
     "* ::1, 0.0.0.0 ::1",
-    "::, ::"
+    "::, ::-only",
+    "-::* ::1, ::-only ::1"
   })
-  void bindingASpecificIpv4AddressShouldDisableDualStack(String bind, String sockets)
+  void theIpv6WildcardShouldAcceptIpv4OnlyBesideTheIpv4Wildcard(String bind, String sockets)
       throws IOException {
     List<String> chosen = new ArrayList<>();
     for (BindName name : BindName.of(List.of(bind.split(" ")))) {
