@@ -186,10 +186,11 @@ final class Rules {
         selector.allChannels = false;
         selector.channels.clear();
       }
-      case "alldbs", "+@array", "-@array" -> {
-        // Ignore alldbs, because every user may already use all databases. Ignore the array
-        // category, because Millrace has no array commands.
+      case "alldbs" -> {
+        // Every user may already use all databases.
       }
+      // Millrace has no array commands, but a server that reads the saved rules may have.
+      case "+@array", "-@array" -> selector.commands.record(rule);
       case "allcommands", "+@all" -> selector.commands.setAll(true, commands.all());
       case "nocommands", "-@all" -> selector.commands.setAll(false, commands.all());
       case "resetdbs" -> throw new RuleException(NO_DATABASE_RULES);
@@ -212,8 +213,8 @@ final class Rules {
       case '+', '-' -> {
         if (!isUnsupportedCommand(rule.substring(1))) {
           applyCommand(selector, rule.charAt(0) == '+', rule.substring(1));
-          selector.commands.record(rule);
         }
+        selector.commands.record(rule);
       }
       default -> throw new RuleException(whyUnknown(rule.toLowerCase(Locale.ROOT)));
     }
@@ -310,7 +311,8 @@ final class Rules {
 
   /**
    * Whether a rule names a Redis 8 or Valkey 9 command that Millrace does not implement. Such rules
-   * are ignored, so that ACL files from those servers still load.
+   * are only recorded, so that ACL files from those servers load here, and still hold there after
+   * ACL SAVE.
    */
   private boolean isUnsupportedCommand(String name) {
     return AbsentCommands.contains(name, commands);

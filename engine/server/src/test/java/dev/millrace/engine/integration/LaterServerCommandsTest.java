@@ -220,6 +220,12 @@ class LaterServerCommandsTest {
   }
 
   @Test
+  void aclRulesForUnimplementedCommandsShouldBeKept() {
+    run("ACL SETUSER app +@all -vadd -@array -ft.config +ft.config|get");
+    assertThat(run("ACL LIST")).contains("+@all -vadd -@array -ft.config +ft.config|get");
+  }
+
+  @Test
   void aclRulesShouldAcceptUnimplementedCommandsButRejectTypos() {
     assertThat(run("ACL SETUSER app +ft.config|get -vadd -ts.add")).isEqualTo("OK");
     assertThat(run("ACL SETUSER app -flushal")).contains("Unknown command");
@@ -274,7 +280,8 @@ class LaterServerCommandsTest {
     client.call(
         "FUNCTION",
         "LOAD",
-        "#!lua name=shop\nserver.register_function('one', function() return server.call('incr', 'n') end)");
+        "#!lua name=shop\n"
+            + "server.register_function('one', function() return server.call('incr', 'n') end)");
 
     assertThat(client.wire("EVAL", source, 0)).isEqualTo("*3\r\n$6\r\nnumber\r\n$-1\r\n:0\r\n");
     assertThat(run("SCRIPT SHOW " + client.text("SCRIPT", "LOAD", source))).isEqualTo(source);
@@ -305,7 +312,8 @@ class LaterServerCommandsTest {
   void newerDirectivesShouldBeSettableAtRuntime() {
     assertThat(
             run(
-                "CONFIG SET primaryuser u availability-zone z1 slowlog-entry-max-argc 2 commandlog-execution-slower-than 0"))
+                "CONFIG SET primaryuser u availability-zone z1 slowlog-entry-max-argc 2"
+                    + " commandlog-execution-slower-than 0"))
         .isEqualTo("OK");
     run("MGET a b c");
 
