@@ -5,6 +5,7 @@ import dev.millrace.engine.config.ConfigFileException;
 import dev.millrace.engine.config.ConfigLoader;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.config.ServerArguments;
+import dev.millrace.engine.keyspace.UserData;
 import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.server.GracefulShutdown;
 import dev.millrace.engine.server.Server;
@@ -30,6 +31,7 @@ final class RunningServer implements IntSupplier, Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(RunningServer.class);
 
   private final Server server;
+  private final Runnable stopHidingUserData;
   private final Path directory;
   private final boolean isTemporary;
   private final GracefulShutdown end = new GracefulShutdown();
@@ -40,9 +42,10 @@ final class RunningServer implements IntSupplier, Runnable {
     this.directory = directory;
     this.isTemporary = isTemporary;
     Plugins plugins = Plugins.load();
+    Config config = configure(plugins, directory, options);
     server =
         new Server(
-            configure(plugins, directory, options),
+            config,
             plugins,
             () -> {
               LOG.error("A server thread has terminated: close this server and start a new one");
@@ -52,6 +55,7 @@ final class RunningServer implements IntSupplier, Runnable {
               end.reached();
               Thread.ofPlatform().name("millrace-end").start(this);
             });
+    stopHidingUserData = UserData.follow(config.server.hideUserDataFromLog::value);
   }
 
   /**
@@ -118,6 +122,7 @@ final class RunningServer implements IntSupplier, Runnable {
     try {
       boolean isSaved = isTemporary || end.prepare(server);
       boolean isCleanStop = server.stop().isClean() || isTemporary;
+      stopHidingUserData.run();
       if (isTemporary) {
         ServerProcess.delete(directory);
       }

@@ -45,9 +45,7 @@ final class ServerLogSettings {
     format.run();
     config.server.logFormat.onChange(format::run);
     config.server.logTimestampFormat.onChange(format::run);
-    UserData.hideFromLog(config.server.hideUserDataFromLog.value());
-    config.server.hideUserDataFromLog.onChange(
-        () -> UserData.hideFromLog(config.server.hideUserDataFromLog.value()));
+    Runnable _ = UserData.follow(config.server.hideUserDataFromLog::value);
     if (config.server.logfile.isSet()) {
       Path file = config.persistence.directory().resolve(config.server.logfile.value());
       try {
