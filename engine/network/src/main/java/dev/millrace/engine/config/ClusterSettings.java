@@ -27,6 +27,7 @@ public final class ClusterSettings {
   public final NumberDirective replicaValidityFactor;
   public final BooleanDirective replicaNoFailover;
   public final BooleanDirective requireFullCoverage;
+  public final BooleanDirective busPortProtectedMode;
   public final BooleanDirective allowReplicaMigration;
   public final BooleanDirective allowReadsWhenDown;
   public final BooleanDirective allowPubsubshardWhenDown;
@@ -72,6 +73,7 @@ public final class ClusterSettings {
     announceClientIpv6 = declare.text("cluster-announce-client-ipv6", "", ClusterSettings::ipv6);
     announceClientPort = declare.integer("cluster-announce-client-port", 0, 0, 65535);
     announceClientTlsPort = declare.integer("cluster-announce-client-tls-port", 0, 0, 65535);
+    busPortProtectedMode = declare.bool("cluster-bus-port-protected-mode", false);
     announcePort = declare.integer("cluster-announce-port", 0, 0, 65535);
     announceTlsPort = declare.integer("cluster-announce-tls-port", 0, 0, 65535);
     announceBusPort = declare.integer("cluster-announce-bus-port", 0, 0, 65535);

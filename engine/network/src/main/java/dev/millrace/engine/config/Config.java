@@ -141,6 +141,14 @@ public final class Config {
     return usesConsensus ? consensus.applyConstraints(replication, persistence, cluster) : null;
   }
 
+  /** Returns an error message if the cluster bus is open although that was forbidden, or null. */
+  @Nullable String busProtectionFault() {
+    return cluster.enabled.value() && cluster.busPortProtectedMode.value() && !tls.cluster.value()
+        ? "cluster-bus-port-protected-mode forbids a cluster bus without authentication: set"
+              + " tls-cluster yes"
+        : null;
+  }
+
   private void register(String name, Directive directive) {
     if (byName.put(name, directive) != null) {
       throw new IllegalStateException("declared twice: " + name);
@@ -307,6 +315,11 @@ public final class Config {
         restore(directives, before, i - 1);
         throw failed(namesAndValues.get(2 * i), refused.text());
       }
+    }
+    String fault = busProtectionFault();
+    if (fault != null) {
+      restore(directives, before, directives.size() - 1);
+      throw failed(namesAndValues.getFirst(), fault);
     }
     apply(directives, before, namesAndValues);
   }

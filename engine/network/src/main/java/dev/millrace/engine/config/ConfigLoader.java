@@ -92,9 +92,11 @@ public final class ConfigLoader {
       }
     }
     config.disableDatasetSettings();
-    String refusal = config.disableReplicaofIfManaged();
-    if (refusal != null) {
-      problems.add(new Problem(refusal));
+    for (String refusal :
+        Arrays.asList(config.disableReplicaofIfManaged(), config.busProtectionFault())) {
+      if (refusal != null) {
+        problems.add(new Problem(refusal));
+      }
     }
     if (!problems.isEmpty()) {
       throw failure();

@@ -72,7 +72,6 @@ public final class OtherVersions {
               """
               active-defrag-cycle-us aof-load-corrupt-tail-max-size array-slice-size array-sparse-kmax
               array-sparse-kmin backup-sealed-ttl backupdirname client-default-resp
-              cluster-bus-port-protected-mode
               cluster-compatibility-sample-ratio
               cluster-config-save-behavior cluster-manual-failover-timeout
               cluster-message-gossip-perc cluster-ping-interval

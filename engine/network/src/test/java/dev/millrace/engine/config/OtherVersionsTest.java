@@ -38,6 +38,18 @@ class OtherVersionsTest {
   }
 
   @Test
+  void aProtectedClusterBusShouldRequireTls() throws Exception {
+    loader.load("cluster-bus-port-protected-mode yes\n");
+    assertThatThrownBy(() -> loader.load("cluster-enabled yes\n"))
+        .hasMessageContaining("set tls-cluster yes");
+
+    loader.load("tls-cluster yes\n");
+    assertThatThrownBy(() -> config.set(List.of("tls-cluster", "no"), false))
+        .hasMessageContaining("cluster-bus-port-protected-mode");
+    assertThat(config.tls.cluster.value()).isTrue();
+  }
+
+  @Test
   void shouldIgnoreDeprecatedDirectivesAsRedisDoes() throws Exception {
     loader.load("lua-replicate-commands yes\nlist-max-ziplist-entries 5\n");
 

@@ -47,6 +47,7 @@ class ConfigAgainstRedisTest {
           "hide-user-data-from-log",
           "tls-auto-reload-interval",
           "cluster-blacklist-ttl",
+          "cluster-bus-port-protected-mode",
           "unixsocketgroup",
           "cluster-announce-client-ipv4",
           "cluster-announce-client-ipv6",
