@@ -9,18 +9,19 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.stream.Stream;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The trusted certificate authorities (CAs). Unlike OpenSSL, Java ignores a trusted certificate's
- * validity dates. To match OpenSSL, Java's trust manager is given only the currently valid CAs.
+ * The trusted certificate authorities (CAs). Java trusts every listed certificate, whatever its
+ * dates and its issuer. To match OpenSSL, Java's trust manager is given only the currently valid
+ * roots, and a peer's chain is completed with the other listed CAs.
  *
  * <p>Threads: any.
  */
@@ -28,32 +29,26 @@ final class Authorities {
   /** A call to one of the trust manager's check methods, such as {@code checkClientTrusted}. */
   @FunctionalInterface
   interface Check {
-    void run(X509ExtendedTrustManager verifier) throws CertificateException;
+    void run(X509ExtendedTrustManager verifier, X509Certificate[] chain)
+        throws CertificateException;
   }
 
-  /**
-   * A cached trust manager, usable until the set of valid CA certificates changes.
-   *
-   * @param verifier null if no CA can be trusted
-   */
-  private record CachedVerifier(
-      List<X509Certificate> valid, @Nullable X509ExtendedTrustManager verifier) {}
+  /** A cached trust manager, usable until the set of valid roots changes. */
+  private record CachedVerifier(List<X509Certificate> valid, X509ExtendedTrustManager verifier) {}
 
-  private final List<X509Certificate> all;
+  private static final int PATH_LENGTH_MAX = 12;
+
+  private final SequencedSet<X509Certificate> all;
   private final InstantSource clock;
-  private final Map<X509Certificate, List<X509Certificate>> issuers = new HashMap<>();
-  private volatile CachedVerifier cached = new CachedVerifier(List.of(), null);
+  private volatile @Nullable CachedVerifier cached;
 
   Authorities(List<X509Certificate> certificates, InstantSource clock) {
-    this.all = certificates.stream().distinct().toList();
+    this.all = new LinkedHashSet<>(certificates);
     this.clock = clock;
-    for (X509Certificate each : all) {
-      issuers.put(each, isSelfIssued(each) ? List.of() : issuersOf(each));
-    }
   }
 
   List<X509Certificate> all() {
-    return all;
+    return List.copyOf(all);
   }
 
   private static boolean isSelfIssued(X509Certificate certificate) {
@@ -102,59 +97,51 @@ final class Authorities {
     if (ownFault.isPresent()) {
       throw new CertificateException(ownFault.get());
     }
-    try {
-      check.run(verifierAt(now));
-    } catch (CertificateException e) {
-      throw outdatedIssuer(chain, now).map(CertificateException::new).orElse(e);
+    List<X509Certificate> path = pathToRoot(List.of(chain), now);
+    check.run(verifierAt(now), path.toArray(X509Certificate[]::new));
+  }
+
+  private boolean isRoot(X509Certificate certificate) {
+    return all.contains(certificate) && isSelfIssued(certificate);
+  }
+
+  /** Follows the issuers from a peer's certificate. Listed ones come before those it has sent. */
+  private List<X509Certificate> pathToRoot(List<X509Certificate> sent, Instant now)
+      throws CertificateException {
+    List<X509Certificate> path = new ArrayList<>(List.of(sent.getFirst()));
+    while (!isRoot(path.getLast())) {
+      X509Certificate last = path.getLast();
+      List<X509Certificate> issuers =
+          Stream.concat(all.stream(), sent.stream())
+              .filter(issuer -> !path.contains(issuer) && hasSigned(issuer, last))
+              .sorted(
+                  Comparator.comparing((X509Certificate issuer) -> !Validity.isValid(issuer, now))
+                      .thenComparing(issuer -> !isRoot(issuer)))
+              .toList();
+      if (issuers.isEmpty() || path.size() == PATH_LENGTH_MAX) {
+        throw new CertificateException(
+            "the certificate '%s' does not lead to a trusted root CA. To trust it, add the root above '%s' to the CA file"
+                .formatted(
+                    sent.getFirst().getSubjectX500Principal(), last.getSubjectX500Principal()));
+      }
+      Optional<String> fault = Validity.fault(issuers.getFirst(), now);
+      if (fault.isPresent()) {
+        throw new CertificateException(fault.get());
+      }
+      path.add(issuers.getFirst());
     }
-  }
-
-  /**
-   * Returns an error message if an issuer of the certificate chain is expired or not yet valid. It
-   * replaces Java's vague message, "unable to find valid certification path".
-   */
-  private Optional<String> outdatedIssuer(X509Certificate[] chain, Instant now) {
-    List<X509Certificate> listed =
-        Stream.of(chain).flatMap(each -> issuersOf(each).stream()).toList();
-    return Stream.concat(Stream.of(listed), listed.stream().map(this::knownIssuersOf))
-        .filter(level -> level.stream().noneMatch(issuer -> Validity.isValid(issuer, now)))
-        .flatMap(List::stream)
-        .flatMap(issuer -> Validity.fault(issuer, now).stream())
-        .findFirst();
-  }
-
-  private List<X509Certificate> knownIssuersOf(X509Certificate authority) {
-    return issuers.getOrDefault(authority, List.of());
+    return path;
   }
 
   private X509ExtendedTrustManager verifierAt(Instant now) throws CertificateException {
-    List<X509Certificate> valid = all.stream().filter(each -> Validity.isValid(each, now)).toList();
+    List<X509Certificate> valid =
+        all.stream().filter(each -> isRoot(each) && Validity.isValid(each, now)).toList();
     CachedVerifier current = cached;
-    if (!current.valid().equals(valid)) {
-      List<X509Certificate> trusted = withoutOrphans(valid);
-      current = new CachedVerifier(valid, trusted.isEmpty() ? null : verifierOf(trusted));
+    if (current == null || !current.valid().equals(valid)) {
+      current = new CachedVerifier(valid, verifierOf(valid));
       cached = current;
     }
-    X509ExtendedTrustManager verifier = current.verifier();
-    if (verifier == null) {
-      throw new CertificateException("no trusted CA certificate is valid at present");
-    }
-    return verifier;
-  }
-
-  /**
-   * Removes each intermediate CA whose issuers are all invalid, for example because they have
-   * expired. Only issuers in the trust store can be checked, so a CA with an unknown issuer is
-   * kept.
-   */
-  private List<X509Certificate> withoutOrphans(List<X509Certificate> valid) {
-    List<X509Certificate> kept =
-        valid.stream()
-            .filter(each ->
-                knownIssuersOf(each).isEmpty()
-                    || knownIssuersOf(each).stream().anyMatch(valid::contains))
-            .toList();
-    return kept.size() == valid.size() ? kept : withoutOrphans(kept);
+    return current.verifier();
   }
 
   private static X509ExtendedTrustManager verifierOf(List<X509Certificate> trusted)

@@ -59,7 +59,6 @@ class AuthoritiesTest {
     X509Bundle lower = issue("lower", -9, 9, middle);
     X509Bundle peer = issue("peer", -9, 9, lower);
 
-    verify(trusting(lower), peer);
     assertThatThrownBy(() -> verify(trusting(lower, middle, root), peer))
         .isInstanceOf(CertificateException.class);
   }
@@ -81,5 +80,20 @@ class AuthoritiesTest {
     assertThat(authorities.chainOf(peer.getCertificate()))
         .containsExactly(peer.getCertificate(), middle.getCertificate(), renewed.getCertificate());
     assertThatThrownBy(() -> verify(authorities, expired)).hasMessageContaining("expired at");
+  }
+
+  @Test
+  void aChainShouldHaveToEndAtAListedRoot() throws Exception {
+    X509Bundle root = issue("root", -9, 9, null);
+    X509Bundle middle = issue("middle", -9, 9, root);
+    X509Bundle peer = issue("peer", -9, 9, middle);
+    X509Bundle alone = issue("alone", -9, 9, null);
+
+    verify(trusting(middle, root), peer);
+    verify(trusting(alone), alone);
+    new PeerVerifier(() -> trusting(root)).checkClientTrusted(peer.getCertificatePath(), "EC");
+    assertThatThrownBy(() -> verify(trusting(middle), peer))
+        .hasMessageContaining("add the root above 'CN=middle'");
+    assertThatThrownBy(() -> verify(trusting(peer), peer)).hasMessageContaining("add the root");
   }
 }
