@@ -89,7 +89,7 @@ final class Authorities {
   }
 
   /** Verifies a peer's chain. */
-  void verify(X509Certificate[] chain, Check check) throws CertificateException {
+  void verify(X509Certificate[] chain, Purpose purpose, Check check) throws CertificateException {
     Instant now = clock.instant();
     // Check the validity dates of the peer's certificate here. Java skips that check if the
     // certificate has the same name and key as a trusted one.
@@ -98,6 +98,9 @@ final class Authorities {
       throw new CertificateException(ownFault.get());
     }
     List<X509Certificate> path = pathToRoot(List.of(chain), now);
+    for (X509Certificate each : path) {
+      purpose.require(each);
+    }
     check.run(verifierAt(now), path.toArray(X509Certificate[]::new));
   }
 

@@ -35,36 +35,48 @@ final class PeerVerifier extends X509ExtendedTrustManager {
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
-    authorities.get().verify(chain, (java, path) -> java.checkClientTrusted(path, type));
+    authorities
+        .get()
+        .verify(chain, Purpose.CLIENT, (java, path) -> java.checkClientTrusted(path, type));
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
       throws CertificateException {
-    authorities.get().verify(chain, (java, path) -> java.checkClientTrusted(path, type, socket));
+    authorities
+        .get()
+        .verify(chain, Purpose.CLIENT, (java, path) -> java.checkClientTrusted(path, type, socket));
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
       throws CertificateException {
-    authorities.get().verify(chain, (java, path) -> java.checkClientTrusted(path, type, engine));
+    authorities
+        .get()
+        .verify(chain, Purpose.CLIENT, (java, path) -> java.checkClientTrusted(path, type, engine));
     admitted.accept(chain[0]);
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-    authorities.get().verify(chain, (java, path) -> java.checkServerTrusted(path, type));
+    authorities
+        .get()
+        .verify(chain, Purpose.SERVER, (java, path) -> java.checkServerTrusted(path, type));
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
       throws CertificateException {
-    authorities.get().verify(chain, (java, path) -> java.checkServerTrusted(path, type, socket));
+    authorities
+        .get()
+        .verify(chain, Purpose.SERVER, (java, path) -> java.checkServerTrusted(path, type, socket));
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
       throws CertificateException {
-    authorities.get().verify(chain, (java, path) -> java.checkServerTrusted(path, type, engine));
+    authorities
+        .get()
+        .verify(chain, Purpose.SERVER, (java, path) -> java.checkServerTrusted(path, type, engine));
   }
 }

@@ -96,4 +96,17 @@ class AuthoritiesTest {
         .hasMessageContaining("add the root above 'CN=middle'");
     assertThatThrownBy(() -> verify(trusting(peer), peer)).hasMessageContaining("add the root");
   }
+
+  private static CertificateBuilder authority(String name) {
+    return new CertificateBuilder().subject("CN=" + name).setIsCertificateAuthority(true);
+  }
+
+  @Test
+  void aCaForServersShouldAdmitNoClient() throws Exception {
+    X509Bundle root = authority("root").addExtendedKeyUsageServerAuth().buildSelfSigned();
+    X509Bundle peer = issue("peer", -9, 9, root);
+
+    new PeerVerifier(() -> trusting(root)).checkServerTrusted(peer.getCertificatePath(), "UNKNOWN");
+    assertThatThrownBy(() -> verify(trusting(root), peer)).hasMessageContaining("lacks clientAuth");
+  }
 }
