@@ -51,7 +51,7 @@ final class Authorities {
     return List.copyOf(all);
   }
 
-  private static boolean isSelfIssued(X509Certificate certificate) {
+  static boolean isSelfIssued(X509Certificate certificate) {
     return certificate.getSubjectX500Principal().equals(certificate.getIssuerX500Principal());
   }
 
@@ -101,6 +101,7 @@ final class Authorities {
     for (X509Certificate each : path) {
       purpose.require(each);
     }
+    RootConstraints.require(path);
     check.run(verifierAt(now), path.toArray(X509Certificate[]::new));
   }
 

@@ -9,6 +9,8 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HexFormat;
+import java.util.OptionalInt;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -108,5 +110,29 @@ class AuthoritiesTest {
 
     new PeerVerifier(() -> trusting(root)).checkServerTrusted(peer.getCertificatePath(), "UNKNOWN");
     assertThatThrownBy(() -> verify(trusting(root), peer)).hasMessageContaining("lacks clientAuth");
+  }
+
+  @Test
+  void aRootShouldLimitTheLengthOfAChain() throws Exception {
+    X509Bundle root =
+        authority("root").setPathLengthConstraint(OptionalInt.of(0)).buildSelfSigned();
+    X509Bundle middle = issue("middle", -9, 9, root);
+
+    verify(trusting(root), issue("peer", -9, 9, root));
+    assertThatThrownBy(() -> verify(trusting(root, middle), issue("peer", -9, 9, middle)))
+        .hasMessageContaining("longer than");
+  }
+
+  @Test
+  void aRootShouldLimitTheNamesBelowIt() throws Exception {
+    // Permits the DNS names in "a.test".
+    byte[] constraints = HexFormat.of().parseHex("300ca00a30088206612e74657374");
+    X509Bundle root =
+        authority("root").addExtensionOctetString("2.5.29.30", true, constraints).buildSelfSigned();
+    CertificateBuilder peer = new CertificateBuilder().subject("O=peer");
+
+    verify(trusting(root), peer.copy().addSanDnsName("x.a.test").buildIssuedBy(root));
+    X509Bundle outside = peer.addSanDnsName("x.b.test").buildIssuedBy(root);
+    assertThatThrownBy(() -> verify(trusting(root), outside)).hasMessageContaining("constraints");
   }
 }
