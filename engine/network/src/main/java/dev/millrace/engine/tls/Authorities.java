@@ -9,10 +9,10 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.SequencedSet;
 import java.util.stream.Stream;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -38,17 +38,17 @@ final class Authorities {
 
   private static final int PATH_LENGTH_MAX = 12;
 
-  private final SequencedSet<X509Certificate> all;
+  private final Map<X509Certificate, TrustSettings> all = new LinkedHashMap<>();
   private final InstantSource clock;
   private volatile @Nullable CachedVerifier cached;
 
-  Authorities(List<X509Certificate> certificates, InstantSource clock) {
-    this.all = new LinkedHashSet<>(certificates);
+  Authorities(List<CertificateFiles.Entry> listed, InstantSource clock) {
+    listed.forEach(each -> all.putIfAbsent(each.certificate(), each.trust()));
     this.clock = clock;
   }
 
   List<X509Certificate> all() {
-    return List.copyOf(all);
+    return List.copyOf(all.keySet());
   }
 
   static boolean isSelfIssued(X509Certificate certificate) {
@@ -56,7 +56,7 @@ final class Authorities {
   }
 
   private List<X509Certificate> issuersOf(X509Certificate certificate) {
-    return all.stream().filter(issuer -> hasSigned(issuer, certificate)).toList();
+    return all.keySet().stream().filter(issuer -> hasSigned(issuer, certificate)).toList();
   }
 
   private static boolean hasSigned(X509Certificate issuer, X509Certificate certificate) {
@@ -97,30 +97,39 @@ final class Authorities {
     if (ownFault.isPresent()) {
       throw new CertificateException(ownFault.get());
     }
-    List<X509Certificate> path = pathToRoot(List.of(chain), now);
+    List<X509Certificate> path = pathToRoot(List.of(chain), purpose, now);
     for (X509Certificate each : path) {
-      purpose.require(each);
+      TrustSettings trust = all.getOrDefault(each, TrustSettings.NONE);
+      if (trust.rejects(purpose)) {
+        throw new CertificateException(
+            "the trust settings of the certificate '%s' exclude this use"
+                .formatted(each.getSubjectX500Principal()));
+      }
+      if (!trust.trusts(purpose)) {
+        purpose.require(each);
+      }
     }
     RootConstraints.require(path);
-    check.run(verifierAt(now), path.toArray(X509Certificate[]::new));
+    check.run(verifierAt(purpose, now), path.toArray(X509Certificate[]::new));
   }
 
-  private boolean isRoot(X509Certificate certificate) {
-    return all.contains(certificate) && isSelfIssued(certificate);
+  private boolean isRoot(X509Certificate certificate, Purpose purpose) {
+    TrustSettings trust = all.get(certificate);
+    return trust != null && (isSelfIssued(certificate) || trust.trusts(purpose));
   }
 
   /** Follows the issuers from a peer's certificate. Listed ones come before those it has sent. */
-  private List<X509Certificate> pathToRoot(List<X509Certificate> sent, Instant now)
+  private List<X509Certificate> pathToRoot(List<X509Certificate> sent, Purpose purpose, Instant now)
       throws CertificateException {
     List<X509Certificate> path = new ArrayList<>(List.of(sent.getFirst()));
-    while (!isRoot(path.getLast())) {
+    while (!isRoot(path.getLast(), purpose)) {
       X509Certificate last = path.getLast();
       List<X509Certificate> issuers =
-          Stream.concat(all.stream(), sent.stream())
+          Stream.concat(all.keySet().stream(), sent.stream())
               .filter(issuer -> !path.contains(issuer) && hasSigned(issuer, last))
               .sorted(
                   Comparator.comparing((X509Certificate issuer) -> !Validity.isValid(issuer, now))
-                      .thenComparing(issuer -> !isRoot(issuer)))
+                      .thenComparing(issuer -> !isRoot(issuer, purpose)))
               .toList();
       if (issuers.isEmpty() || path.size() == PATH_LENGTH_MAX) {
         throw new CertificateException(
@@ -137,9 +146,12 @@ final class Authorities {
     return path;
   }
 
-  private X509ExtendedTrustManager verifierAt(Instant now) throws CertificateException {
+  private X509ExtendedTrustManager verifierAt(Purpose purpose, Instant now)
+      throws CertificateException {
     List<X509Certificate> valid =
-        all.stream().filter(each -> isRoot(each) && Validity.isValid(each, now)).toList();
+        all.keySet().stream()
+            .filter(each -> isRoot(each, purpose) && Validity.isValid(each, now))
+            .toList();
     CachedVerifier current = cached;
     if (current == null || !current.valid().equals(valid)) {
       current = new CachedVerifier(valid, verifierOf(valid));

@@ -4,6 +4,7 @@ import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.config.ConfigException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
@@ -17,17 +18,35 @@ import java.util.stream.Stream;
 final class CertificateFiles {
   private CertificateFiles() {}
 
+  /** A certificate, and what its file says about trusting it. */
+  record Entry(X509Certificate certificate, TrustSettings trust) {}
+
   /** Reads a file's certificates in order. Throws if there are none. */
   static List<X509Certificate> read(Path file) throws ConfigException {
-    List<X509Certificate> found = new ArrayList<>();
+    return entries(file).stream().map(Entry::certificate).toList();
+  }
+
+  static List<Entry> unmarked(List<X509Certificate> certificates) {
+    return certificates.stream().map(each -> new Entry(each, TrustSettings.NONE)).toList();
+  }
+
+  /** Like {@link #read}, with the trust settings. */
+  static List<Entry> entries(Path file) throws ConfigException {
+    List<Entry> found = new ArrayList<>();
     for (PemBlock block : PemBlock.read(file)) {
       if (block.label().endsWith("CERTIFICATE")) {
         try {
-          found.add(
+          ByteArrayInputStream content = new ByteArrayInputStream(block.content());
+          X509Certificate certificate =
               (X509Certificate)
-                  CertificateFactory.getInstance("X.509")
-                      .generateCertificate(new ByteArrayInputStream(block.content())));
-        } catch (CertificateException e) {
+                  CertificateFactory.getInstance("X.509").generateCertificate(content);
+          found.add(
+              new Entry(
+                  certificate,
+                  block.label().startsWith("TRUSTED")
+                      ? TrustSettings.parse(ByteBuffer.wrap(content.readAllBytes()))
+                      : TrustSettings.NONE));
+        } catch (CertificateException | RuntimeException e) {
           throw new ConfigException(file + " contains a corrupt certificate: " + e.getMessage());
         }
       }
@@ -39,12 +58,12 @@ final class CertificateFiles {
   }
 
   /** Reads the certificates from all PEM files in a directory. */
-  static List<X509Certificate> readAll(Path directory) throws ConfigException {
-    List<X509Certificate> found = new ArrayList<>();
+  static List<Entry> readAll(Path directory) throws ConfigException {
+    List<Entry> found = new ArrayList<>();
     try (Stream<Path> files = Files.list(directory)) {
       for (Path file : files.filter(Files::isRegularFile).sorted().toList()) {
         if (PemBlock.read(file).stream().anyMatch(block -> block.label().endsWith("CERTIFICATE"))) {
-          found.addAll(read(file));
+          found.addAll(entries(file));
         }
       }
     } catch (IOException e) {

@@ -40,7 +40,9 @@ public final class ClientTls {
     try {
       Authorities trusted =
           new Authorities(
-              authorities == null ? systemCas() : CertificateFiles.read(authorities),
+              authorities == null
+                  ? CertificateFiles.unmarked(systemCas())
+                  : CertificateFiles.entries(authorities),
               InstantSource.system());
       KeyManager[] identities = {};
       if (certificate != null) {

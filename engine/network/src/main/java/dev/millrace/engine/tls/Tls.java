@@ -174,9 +174,9 @@ public final class Tls implements SocketLayer, AutoCloseable {
 
   private static Authorities authorities(TlsSettings settings, Path directory)
       throws ConfigException {
-    List<X509Certificate> authorities = new ArrayList<>();
+    List<CertificateFiles.Entry> authorities = new ArrayList<>();
     if (settings.caCertFile.isSet()) {
-      authorities.addAll(CertificateFiles.read(directory.resolve(settings.caCertFile.value())));
+      authorities.addAll(CertificateFiles.entries(directory.resolve(settings.caCertFile.value())));
     }
     if (settings.caCertDir.isSet()) {
       authorities.addAll(CertificateFiles.readAll(directory.resolve(settings.caCertDir.value())));

@@ -5,18 +5,24 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Base64;
 import java.util.HexFormat;
 import java.util.OptionalInt;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the validity period of CA certificates is checked at every handshake. */
 class AuthoritiesTest {
+  @TempDir Path directory;
+
   private Instant now = Instant.now();
 
   private X509Bundle issue(String name, int fromDay, int toDay, @Nullable X509Bundle issuer)
@@ -31,7 +37,9 @@ class AuthoritiesTest {
   }
 
   private Authorities trusting(X509Bundle... bundles) {
-    return new Authorities(Stream.of(bundles).map(X509Bundle::getCertificate).toList(), () -> now);
+    return new Authorities(
+        CertificateFiles.unmarked(Stream.of(bundles).map(X509Bundle::getCertificate).toList()),
+        () -> now);
   }
 
   private static void verify(Authorities authorities, X509Bundle peer) throws CertificateException {
@@ -134,5 +142,35 @@ class AuthoritiesTest {
     verify(trusting(root), peer.copy().addSanDnsName("x.a.test").buildIssuedBy(root));
     X509Bundle outside = peer.addSanDnsName("x.b.test").buildIssuedBy(root);
     assertThatThrownBy(() -> verify(trusting(root), outside)).hasMessageContaining("constraints");
+  }
+
+  /** Reads a {@code TRUSTED CERTIFICATE} whose settings are given in hexadecimal DER. */
+  private Authorities marking(X509Bundle bundle, String settings) throws Exception {
+    HexFormat hex = HexFormat.of();
+    byte[] content = hex.parseHex(hex.formatHex(bundle.getCertificate().getEncoded()) + settings);
+    Path file =
+        Files.writeString(
+            directory.resolve("ca.pem"),
+            "-----BEGIN TRUSTED CERTIFICATE-----\n"
+                + Base64.getMimeEncoder().encodeToString(content)
+                + "\n-----END TRUSTED CERTIFICATE-----\n");
+    return new Authorities(CertificateFiles.entries(file), () -> now);
+  }
+
+  @Test
+  void theSettingsOfATrustedCertificateShouldApply() throws Exception {
+    String trustsServers = "300c300a06082b06010505070301";
+    String trustsClients = "300c300a06082b06010505070302";
+    String rejectsClients = "300ca00a06082b06010505070302";
+    X509Bundle root = issue("root", -9, 9, null);
+    X509Bundle middle = issue("middle", -9, 9, root);
+    X509Bundle peer = issue("peer", -9, 9, root);
+
+    verify(marking(root, ""), peer);
+    verify(marking(middle, trustsClients), issue("peer", -9, 9, middle));
+    assertThatThrownBy(() -> verify(marking(root, trustsServers), peer))
+        .hasMessageContaining("trust settings");
+    assertThatThrownBy(() -> verify(marking(root, rejectsClients), peer))
+        .hasMessageContaining("trust settings");
   }
 }
