@@ -39,12 +39,18 @@ final class Authorities {
   private static final int PATH_LENGTH_MAX = 12;
 
   private final Map<X509Certificate, TrustSettings> all = new LinkedHashMap<>();
+  private final SecurityLevel level;
   private final InstantSource clock;
   private volatile @Nullable CachedVerifier cached;
 
-  Authorities(List<CertificateFiles.Entry> listed, InstantSource clock) {
+  Authorities(List<CertificateFiles.Entry> listed, SecurityLevel level, InstantSource clock) {
+    this.level = level;
     listed.forEach(each -> all.putIfAbsent(each.certificate(), each.trust()));
     this.clock = clock;
+  }
+
+  SecurityLevel level() {
+    return level;
   }
 
   List<X509Certificate> all() {
@@ -109,6 +115,7 @@ final class Authorities {
         purpose.require(each);
       }
     }
+    level.require(path);
     RootConstraints.require(path);
     check.run(verifierAt(purpose, now), path.toArray(X509Certificate[]::new));
   }

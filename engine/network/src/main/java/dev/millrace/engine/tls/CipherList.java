@@ -54,7 +54,7 @@ final class CipherList {
 
   private final List<Cipher> enabled = new ArrayList<>();
   private final List<Cipher> disabled = new ArrayList<>(Cipher.ALL);
-  private int securityLevel;
+  private int securityLevel = SecurityLevel.DEFAULT.number();
 
   private CipherList() {}
 
@@ -64,6 +64,24 @@ final class CipherList {
 
   /** The standard names of the selected ciphers, in order of preference. */
   static List<String> evaluate(String expression) throws ConfigException {
+    CipherList list = parse(expression);
+    return list.enabled.stream()
+        .filter(cipher -> cipher.isAllowedAt(list.securityLevel))
+        .map(Cipher::name)
+        .toList();
+  }
+
+  /** The level that the list sets, or the default. */
+  static SecurityLevel levelOf(String expression) throws ConfigException {
+    int level = parse(expression).securityLevel;
+    if (level > SecurityLevel.ENFORCED_MAX) {
+      throw new ConfigException(
+          "tls-ciphers: Millrace cannot enforce @SECLEVEL=" + level + "; use @SECLEVEL=3");
+    }
+    return new SecurityLevel(level);
+  }
+
+  private static CipherList parse(String expression) throws ConfigException {
     CipherList list = new CipherList();
     int at = 0;
     // OpenSSL recognizes DEFAULT only at the start.
@@ -80,10 +98,7 @@ final class CipherList {
         list.apply(rule.group(1), rule.group(2));
       }
     }
-    return list.enabled.stream()
-        .filter(cipher -> cipher.isAllowedAt(list.securityLevel))
-        .map(Cipher::name)
-        .toList();
+    return list;
   }
 
   private void apply(String operator, String operand) throws ConfigException {

@@ -43,6 +43,7 @@ public final class ClientTls {
               authorities == null
                   ? CertificateFiles.unmarked(systemCas())
                   : CertificateFiles.entries(authorities),
+              SecurityLevel.LOWEST,
               InstantSource.system());
       KeyManager[] identities = {};
       if (certificate != null) {

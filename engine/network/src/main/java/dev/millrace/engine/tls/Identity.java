@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.Signature;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.RSAKey;
 import java.util.List;
@@ -22,6 +23,11 @@ record Identity(List<X509Certificate> chain, PrivateKey key) {
     if (!keyMatches(chain.getFirst(), key)) {
       throw new ConfigException(
           "the private key in " + keyFile + " does not match the certificate in " + certificate);
+    }
+    try {
+      authorities.level().requireKey(chain.getFirst());
+    } catch (CertificateException e) {
+      throw new ConfigException(certificate + ": " + e.getMessage());
     }
     return new Identity(chain.size() == 1 ? authorities.chainOf(chain.getFirst()) : chain, key);
   }

@@ -181,7 +181,8 @@ public final class Tls implements SocketLayer, AutoCloseable {
     if (settings.caCertDir.isSet()) {
       authorities.addAll(CertificateFiles.readAll(directory.resolve(settings.caCertDir.value())));
     }
-    return new Authorities(authorities, InstantSource.system());
+    return new Authorities(
+        authorities, CipherList.levelOf(settings.ciphers.value()), InstantSource.system());
   }
 
   private void requireAuthorities(TlsSettings settings) throws ConfigException {

@@ -7,6 +7,7 @@ import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyPairGenerator;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -24,6 +25,7 @@ class AuthoritiesTest {
   @TempDir Path directory;
 
   private Instant now = Instant.now();
+  private SecurityLevel level = SecurityLevel.DEFAULT;
 
   private X509Bundle issue(String name, int fromDay, int toDay, @Nullable X509Bundle issuer)
       throws Exception {
@@ -39,6 +41,7 @@ class AuthoritiesTest {
   private Authorities trusting(X509Bundle... bundles) {
     return new Authorities(
         CertificateFiles.unmarked(Stream.of(bundles).map(X509Bundle::getCertificate).toList()),
+        level,
         () -> now);
   }
 
@@ -154,7 +157,7 @@ class AuthoritiesTest {
             "-----BEGIN TRUSTED CERTIFICATE-----\n"
                 + Base64.getMimeEncoder().encodeToString(content)
                 + "\n-----END TRUSTED CERTIFICATE-----\n");
-    return new Authorities(CertificateFiles.entries(file), () -> now);
+    return new Authorities(CertificateFiles.entries(file), level, () -> now);
   }
 
   @Test
@@ -172,5 +175,25 @@ class AuthoritiesTest {
         .hasMessageContaining("trust settings");
     assertThatThrownBy(() -> verify(marking(root, rejectsClients), peer))
         .hasMessageContaining("trust settings");
+  }
+
+  @Test
+  void aKeyShouldHaveToMeetTheSecurityLevel() throws Exception {
+    X509Bundle root = issue("root", -9, 9, null);
+    KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+    generator.initialize(1024);
+    X509Bundle weak =
+        new CertificateBuilder()
+            .subject("CN=weak")
+            .publicKey(generator.generateKeyPair().getPublic())
+            .buildIssuedBy(root);
+
+    assertThatThrownBy(() -> verify(trusting(root), weak)).hasMessageEndingWith("@SECLEVEL=1");
+    level = CipherList.levelOf("DEFAULT:@SECLEVEL=1");
+    verify(trusting(root), weak);
+    level = CipherList.levelOf("DEFAULT:@SECLEVEL=3");
+    verify(trusting(root), issue("peer", -9, 9, root));
+    assertThatThrownBy(() -> CipherList.levelOf("DEFAULT:@SECLEVEL=4"))
+        .hasMessageContaining("cannot enforce");
   }
 }
