@@ -57,20 +57,20 @@ final class CertificateFiles {
     return found;
   }
 
-  /** Reads the certificates from all PEM files in a directory. */
+  /**
+   * Reads the certificates of a CA directory. OpenSSL finds only those under the names that {@code
+   * openssl rehash} gives them, so operators withdraw a CA by removing its link.
+   */
   static List<Entry> readAll(Path directory) throws ConfigException {
     List<Entry> found = new ArrayList<>();
     try (Stream<Path> files = Files.list(directory)) {
       for (Path file : files.filter(Files::isRegularFile).sorted().toList()) {
-        if (PemBlock.read(file).stream().anyMatch(block -> block.label().endsWith("CERTIFICATE"))) {
+        if (file.getFileName().toString().matches("[0-9a-f]{8}\\.\\d+")) {
           found.addAll(entries(file));
         }
       }
     } catch (IOException e) {
       throw new ConfigException(directory + ": " + FileErrors.cause(e));
-    }
-    if (found.isEmpty()) {
-      throw new ConfigException(directory + " contains no certificate");
     }
     return found;
   }

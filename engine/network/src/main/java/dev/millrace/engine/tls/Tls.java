@@ -190,6 +190,11 @@ public final class Tls implements SocketLayer, AutoCloseable {
         settings.authClients.value() != AuthClients.NO
             || settings.replication.value()
             || settings.cluster.value();
+    if (authorities.all().isEmpty() && verifiesPeers && settings.caCertDir.isSet()) {
+      throw new ConfigException(
+          "tls-ca-cert-dir has no certificate under a hashed name: run openssl rehash "
+              + settings.caCertDir.value());
+    }
     if (authorities.all().isEmpty() && verifiesPeers) {
       throw new ConfigException(
           "tls-ca-cert-file or tls-ca-cert-dir is required to verify peer certificates,"

@@ -196,4 +196,17 @@ class AuthoritiesTest {
     assertThatThrownBy(() -> CipherList.levelOf("DEFAULT:@SECLEVEL=4"))
         .hasMessageContaining("cannot enforce");
   }
+
+  @Test
+  void aCaDirectoryShouldBeReadOnlyUnderHashedNames() throws Exception {
+    X509Bundle current = issue("current", -9, 9, null);
+    Files.writeString(directory.resolve("old.pem"), issue("old", -9, 9, null).getCertificatePEM());
+    Files.createSymbolicLink(
+        directory.resolve("0123abcd.0"),
+        Files.writeString(directory.resolve("current.pem"), current.getCertificatePEM()));
+
+    assertThat(CertificateFiles.readAll(directory))
+        .extracting(CertificateFiles.Entry::certificate)
+        .containsExactly(current.getCertificate());
+  }
 }
