@@ -17,7 +17,7 @@ public final class WithoutEffect {
           repl-diskless-sync repl-diskless-sync-delay repl-diskless-sync-max-replicas
           replica-ignore-disk-write-errors replica-lazy-flush sanitize-dump-payload
           server_cpulist set-proc-title socket-mark-id syslog-enabled syslog-facility
-          syslog-ident tls-dh-params-file
+          syslog-ident
           """
               .strip()
               .split("\\s+"));

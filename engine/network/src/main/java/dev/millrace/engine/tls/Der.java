@@ -17,7 +17,7 @@ final class Der {
   static final int SEQUENCE = 0x30;
   static final int OCTET_STRING = 0x04;
   static final int OBJECT = 0x06;
-  private static final int INTEGER = 0x02;
+  static final int INTEGER = 0x02;
   private static final int PARAMETERS = 0xa0;
   private static final byte[] VERSION = hex("020100");
   private static final byte[] RSA = hex("06092a864886f70d0101010500");

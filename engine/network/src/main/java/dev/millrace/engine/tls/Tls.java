@@ -19,6 +19,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -97,7 +98,9 @@ public final class Tls implements SocketLayer, AutoCloseable {
     parameters.setProtocols(protocols(settings.protocols.value()));
     parameters.setCipherSuites(
         Ciphers.choose(
-            parameters.getCipherSuites(), settings.ciphers.value(), settings.ciphersuites.value()));
+            usableCiphers(settings, directory),
+            settings.ciphers.value(),
+            settings.ciphersuites.value()));
     parameters.setUseCipherSuitesOrder(settings.preferServerCiphers.value());
     switch (settings.authClients.value()) {
       case YES -> parameters.setNeedClientAuth(true);
@@ -110,6 +113,18 @@ public final class Tls implements SocketLayer, AutoCloseable {
     boolean javaPreferred = prefersJava(terms);
     storm =
         new StormEngine(() -> javaPreferred ? tryBoringSsl(terms, nanoClock).boringSsl() : null);
+  }
+
+  /** Java's ciphers, without DHE if the settings demand larger groups than it has. */
+  private String[] usableCiphers(TlsSettings settings, Path directory) throws ConfigException {
+    boolean needsLargerGroups =
+        authorities.level().number() > SecurityLevel.DEFAULT.number()
+            || (settings.dhParamsFile.isSet()
+                && DhParameters.exceedJavasGroups(
+                    directory.resolve(settings.dhParamsFile.value())));
+    return Stream.of(parameters.getCipherSuites())
+        .filter(name -> !(needsLargerGroups && name.startsWith("TLS_DHE_")))
+        .toArray(String[]::new);
   }
 
   private void admitted(X509Certificate client) {
