@@ -37,16 +37,7 @@ final class Claims {
    * Updates slot ownership after a master announces its complete set of slots and its config epoch.
    */
   void onClaim(Node master, long epoch, BitSet claimed) {
-    boolean keepsOwn = isOutdatedLeader(master);
-    if (keepsOwn
-        && master.keeping == Keeping.TABLE
-        && epoch >= known.self().configEpoch
-        && claimed.intersects(known.self().slots)) {
-      // The other nodes believe the greater epoch.
-      known.takeNextEpoch();
-      durable.changed();
-    }
-    apply(master, epoch, claimed, keepsOwn);
+    apply(master, epoch, claimed, false);
   }
 
   /**
@@ -55,19 +46,7 @@ final class Claims {
    */
   void onUpdate(Node master, long epoch, BitSet claimed) {
     boolean mayKeepRecord = master.keeping != Keeping.TABLE && !known.sharesGroupWith(master);
-    apply(
-        master,
-        epoch,
-        claimed,
-        isOutdatedLeader(master) || (known.leader != null && mayKeepRecord));
-  }
-
-  /** A former leader that runs an earlier release claims slots without having committed that. */
-  private boolean isOutdatedLeader(Node master) {
-    return known.leader != null
-        && known.leader.basis == SlotRecord.Basis.COMPLETE
-        && master.keeping != Keeping.RECORD
-        && known.sharesGroupWith(master);
+    apply(master, epoch, claimed, known.leader != null && mayKeepRecord);
   }
 
   private void apply(Node master, long epoch, BitSet claimed, boolean keepsOwn) {
@@ -127,8 +106,15 @@ final class Claims {
    * lost.
    */
   private void onSlotsTaken(Node master, BitSet claimed, BitSet taken, BitSet lost) {
-    // A leader that followed another group's master would go on to take that master's slots.
-    boolean mayFollow = !host.isLedByVoters() || master.shardId().equals(known.self().shardId());
+    // A leader that followed a master outside its group would go on to take that master's slots.
+    boolean mayFollow = !host.isLedByVoters() || known.sharesGroupWith(master);
+    if (!mayFollow && !taken.isEmpty() && master.shardId().equals(known.self().shardId())) {
+      LOG.warn(
+          "Node {} is not in this shard's consensus group, but has taken its slots. The group keeps"
+              + " its keys and serves none. To take the slots back and discard that node's writes,"
+              + " stop it, run CLUSTER FORGET for it, and run CLUSTER ADDSLOTS on the leader",
+          master);
+    }
     boolean replaced =
         mayFollow
             && !taken.isEmpty()
@@ -189,7 +175,8 @@ final class Claims {
         known.slots.assign(slot, self);
       } else {
         LOG.warn(
-            "I have keys for slot {}, but the slot is assigned to {}. Setting it to importing state",
+            "I have keys for slot {}, but the slot is assigned to {}. Setting it to importing"
+                + " state",
             slot,
             owner);
         known.slots.setImporting(slot, owner);

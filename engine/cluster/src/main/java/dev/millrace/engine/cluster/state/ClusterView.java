@@ -78,7 +78,7 @@ final class ClusterView {
   boolean sharesGroupWith(Node node) {
     return leader != null && !node.group.isEmpty()
         ? node.group.equals(leader.group)
-        : node.shardId().equals(self().shardId());
+        : node.hasVoters() && node.shardId().equals(self().shardId());
   }
 
   /** The current master of another shard, as far as it is known here; null if none is. */

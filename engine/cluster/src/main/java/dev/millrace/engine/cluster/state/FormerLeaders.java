@@ -14,6 +14,8 @@ import org.slf4j.LoggerFactory;
  * <p>That is needed only until the shard has a complete {@link SlotRecord}: after an upgrade from a
  * release that keeps none, or after a forced takeover.
  *
+ * <p>A stock replica that has won the shard's slots counts as one too. So the group keeps its keys.
+ *
  * <p>Owned by: executor thread.
  */
 public final class FormerLeaders {
@@ -54,7 +56,7 @@ public final class FormerLeaders {
 
   /** After a forced takeover, does not wait for a former leader, which may be lost for good. */
   void tick() {
-    if (mayLackSlots()) {
+    if (mayLackSlots() && !areAccountedFor()) {
       known.nodes.all().forEach(this::takeSlotsOf);
     }
   }
@@ -70,7 +72,9 @@ public final class FormerLeaders {
    * greater epoch, and be the only node that knows it (see {@link Handoffs}).
    */
   public void takeSlotsOf(Node follower) {
-    if (!contains(follower) || !known.self().isMaster() || areAccountedFor()) {
+    // A follower that keeps no record may have claimed slots without committing that.
+    boolean isInRecord = areAccountedFor() && follower.keeping != Node.Keeping.TABLE;
+    if (!contains(follower) || !known.self().isMaster() || isInRecord) {
       return;
     }
     BitSet claimed = known.slots.claimedBy(follower);

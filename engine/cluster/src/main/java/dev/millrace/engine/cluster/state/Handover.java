@@ -101,6 +101,13 @@ final class Handover {
 
   /** Pauses writes, because a replica of this master has requested a manual failover. */
   void onRequest(Node replica, Link link) {
+    if (host.isLedByVoters()) {
+      LOG.warn(
+          "Manual failover denied to replica {}: voters elect this shard's leader. Run MILLRACE"
+              + " CONSENSUS TAKEOVER on a follower instead",
+          replica);
+      return;
+    }
     LOG.info("Manual failover requested by replica {}: pausing writes", replica);
     start(Stage.PAUSED, LIMIT_MILLIS + GRACE_MILLIS);
     partner = replica;

@@ -74,8 +74,10 @@ public final class Node {
 
   Dialect dialect = Dialect.UNKNOWN;
 
-  // The next three are noted only by a node with voters, and are not saved in nodes.conf.
+  /** Only {@link Keeping#RECORD} is saved in nodes.conf. */
   Keeping keeping = Keeping.UNKNOWN;
+
+  // The next two are noted only by a node with voters, and are not saved.
 
   /** The ID of the consensus group that the node has been heard to lead; otherwise empty. */
   String group = "";
@@ -190,6 +192,11 @@ public final class Node {
   /** Whether this replica is ineligible for a failover. */
   boolean cannotFailOver() {
     return is(NodeFlag.NO_FAILOVER) || hasFailed();
+  }
+
+  /** Whether the node has been heard to belong to a consensus group. */
+  boolean hasVoters() {
+    return keeping == Keeping.RECORD;
   }
 
   /** Whether the handshake is complete, so that the real ID is known. */

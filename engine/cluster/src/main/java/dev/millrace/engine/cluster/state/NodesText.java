@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
  *   id ip:port@busport[,hostname] flags master|- ping-sent pong-received epoch connected|disconnected
  *       slot first-last … [slot-&gt;-target-id] [slot-&lt;-source-id]
  *   vars currentEpoch n lastVoteEpoch n [unclaimed:first last] … [syncedEpoch n]
- *       [masterImport:id:first last] …
+ *       [masterImport:id:first last] … [voters:id 1] …
  * </pre>
  *
  * <p>In the file, {@code name=value} fields may follow the host name, as in Redis 7.2. Only the
@@ -39,6 +39,9 @@ public final class NodesText {
    * config epoch, and so could take the slot from the real owner.
    */
   private static final String UNCLAIMED = "unclaimed:";
+
+  /** Names a node with voters, whose shard gets no vote even if it is down at a restart. */
+  private static final String VOTERS = "voters:";
 
   private static final String BYTE_ORDER_MARK = "\uFEFF";
 
@@ -65,6 +68,11 @@ public final class NodesText {
     out.append(" lastVoteEpoch ").append(known.lastVoteEpoch);
     for (SlotRange range : SlotRange.of(known.slots.unclaimed())) {
       out.append(' ').append(UNCLAIMED).append(range.first()).append(' ').append(range.last());
+    }
+    for (Node node : known.nodes.all()) {
+      if (node.hasVoters()) {
+        out.append(' ').append(VOTERS).append(node.id()).append(" 1");
+      }
     }
     if (known.stored.isKept()) {
       // An earlier release ignores this variable, and drops it.
@@ -228,6 +236,12 @@ public final class NodesText {
         case String name when name.startsWith(UNCLAIMED) -> {
           for (int slot : SlotRange.parse(name.substring(UNCLAIMED.length()) + "-" + value)) {
             known.slots.claimed(slot, false);
+          }
+        }
+        case String name when name.startsWith(VOTERS) -> {
+          Node node = known.nodes.find(words.get(i).substring(VOTERS.length()));
+          if (node != null && !node.is(NodeFlag.MYSELF)) {
+            node.keeping = Node.Keeping.RECORD;
           }
         }
         default -> known.masterImports.readVariable(words.get(i), value);

@@ -33,13 +33,18 @@ final class PeerRecords {
   /** Handles a packet around {@code handler}, which applies the sender's role and claims. */
   void received(Packet packet, Runnable handler) {
     Header header = packet.header();
-    Node from = known.stored.isKept() ? known.nodes.find(header.sender()) : null;
+    Node from = known.nodes.find(header.sender());
     if (from == null || from == known.self() || !(packet.body() instanceof Body.Nodes body)) {
       handler.run();
       return;
     }
+    noteKeeping(from, body.extensions());
+    if (!known.stored.isKept()) {
+      handler.run();
+      return;
+    }
     SlotRecord record = SlotRecord.parse(body.extensions().slotRecord().orElse(""));
-    note(from, header, body.extensions(), record);
+    note(from, header, record);
     followLeaders();
     handler.run();
     LeaderState leader = known.leader;
@@ -62,13 +67,19 @@ final class PeerRecords {
     }
   }
 
-  private static void note(
-      Node from, Header header, Extensions extensions, @Nullable SlotRecord record) {
+  private void noteKeeping(Node from, Extensions extensions) {
+    boolean hadVoters = from.hasVoters();
     if (extensions.slotRecord().isPresent()) {
       from.keeping = Node.Keeping.RECORD;
     } else if (!extensions.isWithheld()) {
       from.keeping = Node.Keeping.TABLE;
     }
+    if (from.hasVoters() != hadVoters) {
+      durable.changed();
+    }
+  }
+
+  private static void note(Node from, Header header, @Nullable SlotRecord record) {
     if (record != null) {
       from.group = record.group();
     }

@@ -64,6 +64,9 @@ final class Votes {
     if (master == null) {
       return "its master is unknown";
     }
+    if (master.hasVoters() || (master == known.self() && known.stored.isKept())) {
+      return "its shard has voters, which elect the leader";
+    }
     if (!master.hasFailed() && !request.forced()) {
       return "its master is up";
     }

@@ -78,6 +78,20 @@ final class Shards {
     return install(name, 1);
   }
 
+  /** Starts a replica without voters, which acts as a stock one does, and is in no shard here. */
+  Service startPlainReplica(String name, Service master) {
+    Service node = new Service(world, name, Mode.STANDALONE, directives);
+    node.start();
+    await(() -> text(node, "CLUSTER MYID").isEmpty() ? name + " has not started" : null);
+    nodes().forEach(other -> meet(other, node));
+    await(() ->
+        order(node, "CLUSTER REPLICATE " + idOf(master)) instanceof Reply.Failure(String error)
+            ? error
+            : null);
+    world.sleep(Duration.ofSeconds(5));
+    return node;
+  }
+
   private Shard install(String name, int size) {
     List<Service> nodes =
         IntStream.rangeClosed(1, size)
