@@ -69,7 +69,7 @@ public final class Cluster {
     adoption = new RecordAdoption(world, host, known, roles, durable, keeper);
     requests = new SlotRequests(world, host, known, sender, durable, keeper);
     releases = new SlotReleases(host, known, durable, keeper, handoffs);
-    peerRecords = new PeerRecords(known, durable, requests, releases);
+    peerRecords = new PeerRecords(host, known, durable, requests, releases);
     Votes votes = new Votes(world, settings, known, sender, durable);
     Candidacy candidacy =
         new Candidacy(world, host, settings, known, sender, durable, handover, roles, failures);

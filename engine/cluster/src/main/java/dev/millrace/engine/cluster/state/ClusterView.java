@@ -69,9 +69,13 @@ final class ClusterView {
         master == null ? "" : master.id(), owner.configEpoch, owner.slots, null);
   }
 
-  /** Once a shard has a {@link SlotRecord}, only its leader may take slots or a new epoch. */
+  /**
+   * Once a shard has a {@link SlotRecord}, only its leader may take slots or a new epoch. A node
+   * that is restored from a backup, and knows no other node yet, will not adopt its record.
+   */
   boolean mayChangeOwnState() {
-    return leader != null || stored.get() == null;
+    SlotRecord record = leader == null ? stored.get() : null;
+    return record == null || (nodes.all().size() == 1 && !record.author().equals(self().id()));
   }
 
   /** Whether a node is in this leader's consensus group, or was in it when it was last heard. */

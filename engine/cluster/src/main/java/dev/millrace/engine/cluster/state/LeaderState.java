@@ -4,6 +4,7 @@ import dev.millrace.engine.cluster.state.SlotMove.Kind;
 import dev.millrace.engine.cluster.state.SlotRecord.Basis;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,9 @@ final class LeaderState {
 
   /** The requests and answers. */
   final List<SlotMove> negotiation = new ArrayList<>();
+
+  /** The latest consensus epoch in which each other group's record has been heard, by group ID. */
+  final Map<String, Long> heard = new HashMap<>();
 
   Basis basis = Basis.BLANK;
   long lastRequest;

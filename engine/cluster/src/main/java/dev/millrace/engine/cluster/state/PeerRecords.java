@@ -21,13 +21,19 @@ final class PeerRecords {
   private final DurableState durable;
   private final SlotRequests requests;
   private final SlotReleases releases;
+  private final ForgottenMoves forgotten;
 
   PeerRecords(
-      ClusterView known, DurableState durable, SlotRequests requests, SlotReleases releases) {
+      Host host,
+      ClusterView known,
+      DurableState durable,
+      SlotRequests requests,
+      SlotReleases releases) {
     this.known = known;
     this.durable = durable;
     this.requests = requests;
     this.releases = releases;
+    forgotten = new ForgottenMoves(host, known, durable);
   }
 
   /** Handles a packet around {@code handler}, which applies the sender's role and claims. */
@@ -46,13 +52,13 @@ final class PeerRecords {
     SlotRecord record = SlotRecord.parse(body.extensions().slotRecord().orElse(""));
     note(from, header, record);
     followLeaders();
+    LeaderState before = leaderFacing(from, header);
+    if (before != null && record != null && !known.hasReservedEpoch) {
+      forgotten.onRecord(before, from, header, record);
+    }
     handler.run();
-    LeaderState leader = known.leader;
-    if (leader == null
-        || !known.self().isMaster()
-        || !known.stored.store().isWritable()
-        || !header.master().isEmpty()
-        || known.sharesGroupWith(from)) {
+    LeaderState leader = leaderFacing(from, header);
+    if (leader == null) {
       return;
     }
     if (record != null) {
@@ -65,6 +71,18 @@ final class PeerRecords {
     } else if (from.keeping == Node.Keeping.TABLE && known.masterOf(Peer.of(from)) == from) {
       requests.onClaim(leader, from, header);
     }
+  }
+
+  /**
+   * Returns null unless this node leads and may write, and the sender is another shard's master.
+   */
+  private @Nullable LeaderState leaderFacing(Node from, Header header) {
+    boolean isFacing =
+        known.self().isMaster()
+            && known.stored.store().isWritable()
+            && header.master().isEmpty()
+            && !known.sharesGroupWith(from);
+    return isFacing ? known.leader : null;
   }
 
   private void noteKeeping(Node from, Extensions extensions) {

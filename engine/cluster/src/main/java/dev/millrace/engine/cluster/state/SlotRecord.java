@@ -49,9 +49,9 @@ record SlotRecord(
     return moves.stream().filter(move -> move.kind() == kind);
   }
 
-  /** The part that another node needs: the requests and answers that concern its shard. */
+  /** The part that another node needs: the moves that concern its shard. */
   SlotRecord toldTo(Node peer) {
-    List<SlotMove> told = negotiation().stream().filter(move -> move.peer().is(peer)).toList();
+    List<SlotMove> told = moves.stream().filter(move -> move.peer().is(peer)).toList();
     return new SlotRecord(
         group,
         leaderEpoch,

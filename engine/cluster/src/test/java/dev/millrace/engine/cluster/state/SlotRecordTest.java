@@ -53,10 +53,10 @@ class SlotRecordTest {
   }
 
   @Test
-  void aPeerShouldBeToldOnlyTheRequestsAndAnswersThatConcernItsGroup() {
+  void aPeerShouldBeToldOnlyTheMovesThatConcernItsGroup() {
     Node successor = new Member("a").master("e", 1);
     successor.group = "other.1";
-    assertThat(RECORD.toldTo(successor).moves()).containsExactly(RECORD.moves().get(1));
+    assertThat(RECORD.toldTo(successor).moves()).isEqualTo(RECORD.moves().subList(0, 2));
   }
 
   @Test

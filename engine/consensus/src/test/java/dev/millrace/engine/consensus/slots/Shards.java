@@ -83,7 +83,7 @@ final class Shards {
     Service node = new Service(world, name, Mode.STANDALONE, directives);
     node.start();
     await(() -> text(node, "CLUSTER MYID").isEmpty() ? name + " has not started" : null);
-    nodes().forEach(other -> meet(other, node));
+    nodes().forEach(member -> meet(member, /* other= */ node));
     await(() ->
         order(node, "CLUSTER REPLICATE " + idOf(master)) instanceof Reply.Failure(String error)
             ? error

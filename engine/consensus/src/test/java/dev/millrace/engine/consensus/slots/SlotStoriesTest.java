@@ -160,6 +160,62 @@ class SlotStoriesTest {
     });
   }
 
+  @Test
+  void aTargetThatIsTakenOverShouldReopenASlotThatItsRecordLacks() {
+    play(story -> {
+      Service follower = story.target.followers().getFirst();
+      follower.kill();
+      story.world.sleep(OUTAGE);
+      story.open();
+      story.forceTakeover(story.target, follower);
+
+      assertThat(story.mover.moveKeys(story.slot, story.source, story.target, 2)).isTrue();
+    });
+  }
+
+  @Test
+  void l5_aSourceThatIsTakenOverShouldNotTakeBackASlotWhoseReleaseItLacks() {
+    play(story -> {
+      story.moveAllKeys();
+      Service follower = story.source.followers().getFirst();
+      follower.kill();
+      story.world.sleep(OUTAGE);
+      story.cluster.require(story.target.leader(), "CLUSTER BUMPEPOCH");
+      assertThat(story.assignOn(story.target)).isTrue();
+      // The successor hears the greatest epoch from a third node, but not the target's claim.
+      story.faults.begin(Cut.SHARD_FROM_BUS, story.target, Duration.ofSeconds(8));
+      story.forceTakeover(story.source, follower);
+      story.settle();
+
+      assertThat(story.cluster.ownerOf(story.slot)).isEqualTo(story.target);
+    });
+  }
+
+  @Test
+  void theRunbookShouldRebuildAShardFromItsData() {
+    play(story -> {
+      Service node = story.source.leader();
+      story.source.nodes().forEach(Service::kill);
+      story.cluster.all.remove(story.source);
+      for (Service other : story.cluster.nodes()) {
+        for (Service lost : story.source.nodes()) {
+          story.cluster.order(other, "CLUSTER FORGET " + story.cluster.idOf(lost));
+        }
+      }
+      Files.delete(node.disk.mount().getPath("/data/nodes.conf"));
+      Files.delete(node.disk.mount().getPath("/data/appendonlydir/consensus.node"));
+      node.start();
+      story.world.sleep(OUTAGE);
+
+      story.cluster.require(
+          node, "CLUSTER ADDSLOTSRANGE 0 %d %d 5460".formatted(story.slot - 1, story.slot + 1));
+      story.cluster.meet(node, story.target.leader());
+      story.world.sleep(OUTAGE);
+      story.cluster.order(node, "MILLRACE CONSENSUS TAKEOVER FORCE");
+      story.cluster.all.add(new Shard("source", List.of(node), story.cluster.register));
+    });
+  }
+
   /** A follower that was stopped has not heard of the slot; one that cannot replicate has. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
@@ -481,6 +537,25 @@ class SlotStoriesTest {
 
     boolean assignOn(Shard shard) {
       return mover.setSlot(Step.ASSIGN_FIRST, shard, slot, "NODE", target);
+    }
+
+    /** Takes a shard over on a follower that was stopped, and starts the others afterwards. */
+    void forceTakeover(Shard shard, Service follower) throws Exception {
+      shard.nodes().forEach(Service::kill);
+      follower.start();
+      world.sleep(Duration.ofSeconds(2));
+      cluster.order(follower, "MILLRACE CONSENSUS TAKEOVER FORCE");
+      world.await("the takeover", OUTAGE, () -> shard.leader() == follower);
+      faults.awaitEnd();
+      world.sleep(OUTAGE);
+      shard.followers().forEach(Service::wipe);
+      for (Service lost : shard.followers()) {
+        cluster
+            .nodes()
+            .forEach(node -> cluster.order(node, "CLUSTER FORGET " + cluster.idOf(lost)));
+      }
+      shard.followers().forEach(Service::start);
+      cluster.awaitHealthy();
     }
 
     void settle() throws Exception {
