@@ -117,15 +117,13 @@ final class ConfigCheck {
   }
 
   private static void reportAof(Config config, Report report) {
-    config
-        .persistence
-        .savePointsWarning()
-        .ifPresent(warning -> report.add(Section.DIFFERENT, TOPIC, warning));
     if (!config.persistence.appendonly.value()) {
       report.add(
           Section.DIFFERENT,
           TOPIC,
-          "leave out appendonly no, which turns off Millrace's main feature: a restart then loses unsaved writes and the AOF, so replicas that are behind need a full sync. The change stream is off too");
+          "leave out appendonly no, which turns off Millrace's main feature: a restart then loses"
+              + " unsaved writes and the AOF, so replicas that are behind need a full sync. The"
+              + " change stream is off too");
     }
   }
 

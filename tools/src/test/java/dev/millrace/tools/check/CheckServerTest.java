@@ -106,16 +106,6 @@ class CheckServerTest {
   }
 
   @Test
-  void savePointsBesideAnAofShouldBeNamedUnlessTheyAreTheDefault() {
-    try (RealRedis redis = RealRedis.start("--appendonly", "yes", "--save", "900 1")) {
-      assertThat(sentences(check(redis))).contains("'save 900 1' does not keep", "millrace backup");
-
-      redis.client().text("CONFIG", "SET", "save", "3600 1 300 100 60 10000");
-      assertThat(sentences(check(redis))).doesNotContain("save points");
-    }
-  }
-
-  @Test
   void whatAManagedServiceHidesShouldBeNotChecked() {
     try (RealRedis redis =
         RealRedis.start("--rename-command", "CONFIG", "", "--rename-command", "PSYNC", "")) {

@@ -15,11 +15,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The CONFIG command. CONFIG REWRITE writes the file on another thread while the client waits.
@@ -27,7 +24,6 @@ import org.slf4j.LoggerFactory;
  * <p>Owned by: executor thread.
  */
 public final class ConfigCommands implements CommandGroup {
-  private static final Logger LOG = LoggerFactory.getLogger(ConfigCommands.class);
   private static final CommandError NO_FILE =
       new CommandError("ERR The server is running without a config file");
 
@@ -110,16 +106,11 @@ public final class ConfigCommands implements CommandGroup {
     if (loading.getAsBoolean() && anyFixedWhileLoading(namesAndValues)) {
       throw CommandError.LOADING;
     }
-    Optional<String> warned = config.persistence.savePointsWarning();
     try {
       config.set(
           namesAndValues, Permissions.allows(config.server.enableProtectedConfigs, call.client()));
     } catch (ConfigException refused) {
       throw new CommandError("ERR " + refused.text());
-    }
-    Optional<String> warning = config.persistence.savePointsWarning();
-    if (!warning.equals(warned)) {
-      warning.ifPresent(LOG::warn);
     }
     call.reply().ok();
   }

@@ -17,7 +17,6 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 
 /** Directives for the AOF, its segments, and snapshots. */
 public final class PersistenceSettings {
@@ -233,16 +232,13 @@ public final class PersistenceSettings {
     }
   }
 
-  /** The warning for save points that an operator has chosen, and that the AOF keeps idle. */
-  public Optional<String> savePointsWarning() {
+  /**
+   * Whether save points, FLUSHALL and a shutdown save the RDB file. Beside an AOF, the default save
+   * points only keep an existing file up to date.
+   */
+  public boolean followsSavePoints(boolean hasDump) {
     boolean areChosen = save.isExplicit() || !save.value().equals(SavePoint.DEFAULT);
-    if (!appendonly.value() || !areChosen || save.value().isEmpty()) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        "save points apply only with appendonly no: 'save %s' does not keep %s up to date."
-                .formatted(save.text(), dbfilename.value())
-            + " For backups, use millrace backup, or run BGSAVE before each copy of that file");
+    return !save.value().isEmpty() && (!appendonly.value() || areChosen || hasDump);
   }
 
   private String currentDirectory() {

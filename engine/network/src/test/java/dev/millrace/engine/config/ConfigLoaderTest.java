@@ -46,12 +46,13 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void onlySavePointsThatWereSetShouldGetAWarning() throws Exception {
+  void besideAnAofOnlySavePointsThatWereSetShouldCreateADump() throws Exception {
     load("appendonly yes\n", "-");
-    assertThat(config.persistence.savePointsWarning()).isEmpty();
+    assertThat(config.persistence.followsSavePoints(false)).isFalse();
+    assertThat(config.persistence.followsSavePoints(true)).isTrue();
 
     load("save 3600 1 300 100 60 10000\n", "-");
-    assertThat(config.persistence.savePointsWarning()).isPresent();
+    assertThat(config.persistence.followsSavePoints(false)).isTrue();
   }
 
   @Test

@@ -4,6 +4,7 @@ import dev.millrace.backlog.Cooldown;
 import dev.millrace.engine.config.SavePoint;
 import dev.millrace.engine.snapshot.SnapshotOutcome.Result;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -67,22 +68,38 @@ final class DueSaves {
     if (!saves.lastOk() || !afterCancel.isOver(nowMillis)) {
       return false;
     }
-    long all = changes.getAsLong();
-    long elapsedSeconds = (nowMillis - saves.savedAtMillis()) / SECOND_MILLIS;
-    SavePoint reached = reached(points.get(), all - saves.changesSaved(), elapsedSeconds);
+    SavePoint reached = reached(nowMillis);
     if (reached == null) {
       return false;
     }
     LOG.info("{} changes in {} seconds. Saving...", reached.changes(), reached.seconds());
-    saves.start(
-        all,
-        nowMillis,
-        result -> {
-          if (result == Result.ABORTED) {
-            afterCancel.start(nowMillis);
-          }
-        });
+    saves.start(changes.getAsLong(), nowMillis, result -> ended(result, nowMillis));
     return true;
+  }
+
+  /**
+   * Follows the save points beside an AOF. Call only while no snapshot is running.
+   *
+   * @param mayStart asked only while a save is due
+   */
+  void startOptional(long nowMillis, BooleanSupplier mayStart) {
+    SavePoint reached = reached(nowMillis);
+    boolean isPaused = !saves.lastOk() && nowMillis - saves.endedMillis() < SLOW_RETRY_MILLIS;
+    if (reached != null && !isPaused && afterCancel.isOver(nowMillis) && mayStart.getAsBoolean()) {
+      LOG.info("{} changes in {} seconds. Saving...", reached.changes(), reached.seconds());
+      saves.startOptional(changes.getAsLong(), nowMillis, result -> ended(result, nowMillis));
+    }
+  }
+
+  private void ended(Result result, long startedMillis) {
+    if (result == Result.ABORTED) {
+      afterCancel.start(startedMillis);
+    }
+  }
+
+  private @Nullable SavePoint reached(long nowMillis) {
+    long elapsedSeconds = (nowMillis - saves.savedAtMillis()) / SECOND_MILLIS;
+    return reached(points.get(), changes.getAsLong() - saves.changesSaved(), elapsedSeconds);
   }
 
   /** The first save point whose change and time thresholds are met; null if none. */

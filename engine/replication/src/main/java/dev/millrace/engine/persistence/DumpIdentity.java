@@ -13,11 +13,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id the replication ID at which it was saved, if it names one
  */
-record DumpIdentity(String fingerprint, @Nullable ReplicationId id, long offset) {
+public record DumpIdentity(String fingerprint, @Nullable ReplicationId id, long offset) {
   /** Matches no file. */
   static final DumpIdentity NONE = new DumpIdentity("-", null, 0);
 
-  static DumpIdentity of(Map<String, String> aux) {
+  /** The identity of the file with these aux fields. */
+  public static DumpIdentity of(Map<String, String> aux) {
     byte[] fields = new TreeMap<>(aux).toString().getBytes(StandardCharsets.UTF_8);
     String offset = aux.getOrDefault("repl-offset", "");
     return new DumpIdentity(
@@ -26,7 +27,8 @@ record DumpIdentity(String fingerprint, @Nullable ReplicationId id, long offset)
         offset.matches("\\d{1,18}") ? Long.parseLong(offset) : 0);
   }
 
-  boolean isIn(ReplicationHistory history) {
+  /** Whether the dump was saved at a point of this history. */
+  public boolean isIn(ReplicationHistory history) {
     return id != null && history.validUpTo(id) >= offset;
   }
 }

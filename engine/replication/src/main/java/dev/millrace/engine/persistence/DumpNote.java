@@ -33,14 +33,19 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Owned by: the owner of {@link ForeignDumps}.
  */
-record DumpNote(PersistenceSettings settings, LogDirectories directories) {
+public record DumpNote(PersistenceSettings settings, LogDirectories directories) {
   private static final Logger LOG = LoggerFactory.getLogger(DumpNote.class);
   private static final Pattern LINE = Pattern.compile("(\\S+) (\\S+) (\\d{1,18}) (.+)");
 
   /** The dumps that are noted under the name of {@code file}, the newest first. */
   List<DumpIdentity> read(Path file) {
+    return read(settings.logDirectory(), file);
+  }
+
+  /** As {@link #read(Path)}, for the AOF in any directory. */
+  public static List<DumpIdentity> read(Path logDirectory, Path file) {
     List<DumpIdentity> noted = new ArrayList<>();
-    for (String line : text(path()).lines().toList()) {
+    for (String line : text(pathIn(logDirectory)).lines().toList()) {
       Matcher words = LINE.matcher(line);
       if (words.matches() && words.group(4).equals(String.valueOf(file.getFileName()))) {
         noted.add(
@@ -113,7 +118,7 @@ record DumpNote(PersistenceSettings settings, LogDirectories directories) {
     }
   }
 
-  private String text(Path note) {
+  private static String text(Path note) {
     try {
       return new String(WholeFile.readIfExists(note), StandardCharsets.UTF_8);
     } catch (IOException e) {
@@ -133,7 +138,11 @@ record DumpNote(PersistenceSettings settings, LogDirectories directories) {
   }
 
   private Path path() {
-    return settings.logDirectory().resolve(LedgerFiles.DIRECTORY).resolve("dump");
+    return pathIn(settings.logDirectory());
+  }
+
+  static Path pathIn(Path logDirectory) {
+    return logDirectory.resolve(LedgerFiles.DIRECTORY).resolve("dump");
   }
 
   private Path oldNote() {

@@ -45,6 +45,7 @@ public final class ForeignDumps {
   private final Config config;
   private final DumpNote note;
   private int renames;
+  private volatile boolean hasDump;
 
   /** The dump that was last loaded or saved. The executor reads it too. */
   private volatile DumpIdentity latest = DumpIdentity.NONE;
@@ -61,6 +62,7 @@ public final class ForeignDumps {
   /** Records that the start loads the file, or finds that there is none. */
   public void own(Path file) {
     Map<String, String> aux = auxOf(file);
+    hasDump = Files.isRegularFile(file);
     latestFile = file;
     // The latest dump may only have been moved away for a while.
     latest =
@@ -71,7 +73,15 @@ public final class ForeignDumps {
 
   /** Records in the AOF what the start has found. */
   public void noteLatest() {
-    note.write(config.persistence.rdbFile(), latest);
+    // A note of no dump would tell the next start that the foreign one was brought since.
+    if (!hasDump || !latest.equals(DumpIdentity.NONE)) {
+      note.write(config.persistence.rdbFile(), latest);
+    }
+  }
+
+  /** Whether the start has found an RDB file, or one was saved since. Any thread. */
+  boolean hasDump() {
+    return hasDump;
   }
 
   /** Warns of a foreign RDB file when the start loads an AOF with the given base. */
@@ -82,6 +92,7 @@ public final class ForeignDumps {
       own(file);
       return;
     }
+    hasDump = true;
     latestFile = file;
     latest = note.read(file).stream().findFirst().orElse(DumpIdentity.NONE);
     LOG.warn(
@@ -130,6 +141,7 @@ public final class ForeignDumps {
     } finally {
       // The rename counts even if the fsync after it has failed.
       if (!Files.exists(temporary)) {
+        hasDump = true;
         latest = saved;
         latestFile = file;
       }

@@ -101,6 +101,7 @@ final class LogDirectives {
       if (requests.appendonlyOff()) {
         LOG.info("Killing running AOF rewrite child: the thread that writes the base");
       }
+      storage.abandonedMark().update();
       return;
     }
     if (loading.isBlocking()) {
@@ -116,15 +117,18 @@ final class LogDirectives {
       throw new ConfigException(String.valueOf(e.getMessage()));
     }
     turnOn();
+    storage.abandonedMark().update();
   }
 
   private void turnOn() {
     if (call.client().isExecuting()) {
       LOG.info(
-          "AOF was enabled during a transaction. An AOF background was scheduled to start when possible.");
+          "AOF was enabled during a transaction. An AOF background was scheduled to start when"
+              + " possible.");
     } else if (storage.snapshots().isRunning()) {
       LOG.info(
-          "AOF was enabled but there is already another background operation. An AOF background was scheduled to start when possible.");
+          "AOF was enabled but there is already another background operation. An AOF background was"
+              + " scheduled to start when possible.");
     }
     if (lifeCycle.isForRestart() && lifeCycle.state() != LogState.STARTING) {
       storage.persistence().takeBase();

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -62,11 +63,16 @@ public final class PreviousLog {
     }
   }
 
-  /** At a start, takes it back if the new AOF has no base. Returns whether it did. */
-  public boolean restore() throws IOException {
+  /** At a start, returns where it is if the new AOF has no base; otherwise null. */
+  public @Nullable Path waiting() throws IOException {
     retire();
-    if (!Files.exists(previous)) {
-      return false;
+    return Files.exists(previous) ? previous : null;
+  }
+
+  /** Takes it back if it is {@link #waiting}. */
+  public void restore() throws IOException {
+    if (waiting() == null) {
+      return;
     }
     deleteUnfinished();
     Files.move(previous, directory);
@@ -74,10 +80,10 @@ public final class PreviousLog {
         "The server ended before the first rewrite after CONFIG SET appendonly yes had finished."
             + " The previous AOF is back in {}",
         directory);
-    return true;
   }
 
-  private void deleteUnfinished() throws IOException {
+  /** Removes the new AOF, which has no base. */
+  public void deleteUnfinished() throws IOException {
     if (Files.exists(directory.resolve(LogFiles.REPLICAS_ONLY))) {
       OldLogs.delete(directory);
     } else {

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Writes the dataset to the RDB file given by {@code dir} and {@code dbfilename}: for SAVE, BGSAVE,
- * save points, and a shutdown without an AOF.
+ * save points, and a shutdown.
  *
  * <pre>
  * 1. write and fsync temp-<pid>-<name>   crash: a leftover that the next start deletes
@@ -34,6 +34,8 @@ public final class RdbSaves {
   private final LongSupplier wallMillis;
   private boolean saving;
   private long failuresInARow;
+  private boolean stopsWrites;
+  private boolean isOptional;
   private long lastSaveMillis;
   private long savedAtMillis;
   private long lastDurationMillis = -1;
@@ -72,6 +74,21 @@ public final class RdbSaves {
 
   public boolean lastOk() {
     return failuresInARow == 0;
+  }
+
+  /** Whether a save that was neither optional nor in the foreground has failed, and none since. */
+  boolean stopsWrites() {
+    return stopsWrites;
+  }
+
+  /** Whether a save of {@link #startOptional} is in progress. */
+  boolean isSavingOptionally() {
+    return saving && isOptional;
+  }
+
+  /** See {@link ForeignDumps#hasDump}. */
+  boolean hasDump() {
+    return dumps.hasDump();
   }
 
   long failuresInARow() {
@@ -117,6 +134,7 @@ public final class RdbSaves {
   public void start(long changes, long nowMillis, Consumer<SnapshotOutcome.Result> whenEnded) {
     assert !saving;
     saving = true;
+    isOptional = false;
     startedMillis = nowMillis;
     changesAtStart = changes;
     Path file = target.get();
@@ -139,13 +157,21 @@ public final class RdbSaves {
   /** Starts a save for SAVE or a shutdown. As in Redis, a failure does not block writes. */
   void startInForeground(long changes, long nowMillis, Consumer<SnapshotOutcome.Result> whenEnded) {
     long failuresBefore = failuresInARow;
+    boolean stoppedWrites = stopsWrites;
     start(
         changes,
         nowMillis,
         result -> {
           failuresInARow = Math.min(failuresInARow, failuresBefore);
+          stopsWrites &= stoppedWrites;
           whenEnded.accept(result);
         });
+  }
+
+  /** Starts a save of data that the AOF has too. A failure does not block writes. */
+  void startOptional(long changes, long nowMillis, Consumer<SnapshotOutcome.Result> whenEnded) {
+    start(changes, nowMillis, whenEnded);
+    isOptional = true;
   }
 
   private void ended(SnapshotOutcome outcome) {
@@ -154,6 +180,7 @@ public final class RdbSaves {
     // A cancelled save, for example after FLUSHALL, does not count as a disk failure.
     if (outcome.result() != SnapshotOutcome.Result.ABORTED) {
       failuresInARow = saved ? 0 : failuresInARow + 1;
+      stopsWrites = !saved && (stopsWrites || !isOptional);
     }
     lastDurationMillis = outcome.durationNanos() / 1_000_000;
     if (saved) {

@@ -50,7 +50,12 @@ final class RewritePolicy {
         && aof.logBytes() > aof.nextBaseBytes() / SMALL_DIVISOR;
   }
 
-  private static boolean isShort(RewriteFacts aof) {
+  /** Whether space would not be short with another dump on the volume. */
+  static boolean hasRoomForDump(RewriteFacts aof) {
+    return aof.spareBytes() - aof.nextBaseBytes() >= 2 * aof.logBytes();
+  }
+
+  static boolean isShort(RewriteFacts aof) {
     return aof.spareBytes() < 2 * aof.logBytes();
   }
 
@@ -69,7 +74,8 @@ final class RewritePolicy {
             >= (double) aof.percentage() * (double) Math.max(1, rewrittenBytes);
   }
 
-  private static boolean mayWait(RewriteFacts aof, Peak peak) {
+  /** Whether a snapshot that is due waits for the end of a peak. */
+  static boolean mayWait(RewriteFacts aof, Peak peak) {
     boolean isAllowed =
         switch (aof.postpone()) {
           case NO -> false;

@@ -22,6 +22,7 @@ final class Rewrites implements Slice {
   private final PersistenceSettings settings;
   private final StreamStore store;
   private final Snapshots snapshots;
+  private final RdbSaves saves;
   private final Bases bases;
   private final BaseRequests requests;
   private final WritePeak peak;
@@ -30,10 +31,14 @@ final class Rewrites implements Slice {
   private long checkedOffset;
   private long beforeSnapshotOffset;
 
+  /** The number of rewrites when the waiting save became due; -1 if none waits. */
+  private long rewritesAtSave = -1;
+
   Rewrites(
       PersistenceSettings settings,
       StreamStore store,
       Snapshots snapshots,
+      RdbSaves saves,
       Bases bases,
       BaseRequests requests,
       WritePeak peak,
@@ -42,6 +47,7 @@ final class Rewrites implements Slice {
     this.settings = settings;
     this.store = store;
     this.snapshots = snapshots;
+    this.saves = saves;
     this.bases = bases;
     this.requests = requests;
     this.peak = peak;
@@ -55,19 +61,41 @@ final class Rewrites implements Slice {
     RewritePolicy.Decision decision = RewritePolicy.Decision.NOT_DUE;
     if (mayStart()) {
       SegmentedLog log = store.log().require();
-      long rate = peak.bytesPerSecond();
       RewriteFacts facts = factsOf(log);
-      decision =
-          RewritePolicy.decide(
-              facts,
-              new RewritePolicy.Peak(
-                  rate, catchUp.isInProgress(), log.retention().baseIntervalBytesMax(rate)));
+      decision = RewritePolicy.decide(facts, peakOf(log));
       switch (decision) {
         case START_FOR_GROWTH, START_FOR_SPACE -> start(decision, facts, nowMillis);
         case NOT_DUE, WAIT -> {}
       }
     }
     requests.postponeGrowth(decision == RewritePolicy.Decision.WAIT);
+  }
+
+  private RewritePolicy.Peak peakOf(SegmentedLog log) {
+    long rate = peak.bytesPerSecond();
+    return new RewritePolicy.Peak(
+        rate, catchUp.isInProgress(), log.retention().baseIntervalBytesMax(rate));
+  }
+
+  /**
+   * Whether a save point may start its save beside the AOF now. In a peak it waits for the next
+   * rewrite, and it never takes the space that a rewrite needs.
+   */
+  boolean admitSave() {
+    if (!mayStart()) {
+      return false;
+    }
+    SegmentedLog log = store.log().require();
+    RewriteFacts facts = factsOf(log);
+    if (rewritesAtSave < 0) {
+      rewritesAtSave = requests.count();
+    }
+    boolean waits = requests.count() == rewritesAtSave && RewritePolicy.mayWait(facts, peakOf(log));
+    if (waits || !RewritePolicy.hasRoomForDump(facts)) {
+      return false;
+    }
+    rewritesAtSave = -1;
+    return true;
   }
 
   /** Checks the space after each block of the stream, because one second can use all of it. */
@@ -79,6 +107,14 @@ final class Rewrites implements Slice {
     }
     if (Math.abs(offset - checkedOffset) >= store.backlog().blockBytes()) {
       checkedOffset = offset;
+      SegmentedLog log = store.log().log();
+      if (saves.isSavingOptionally()
+          && !isShuttingDown.getAsBoolean()
+          && log != null
+          && !log.isInMemory()
+          && RewritePolicy.isShort(factsOf(log))) {
+        snapshots.cancel();
+      }
       if (mayStart()) {
         RewriteFacts facts = factsOf(store.log().require());
         if (RewritePolicy.isDueForSpace(facts)) {

@@ -103,7 +103,12 @@ final class SaveRequests {
     }
     if (isSavingFlush()) {
       flushesBegun = flushes;
-      saves.start(call.changesTotal(), nowMillis, _ -> flushesEnded = flushesBegun);
+      Consumer<Result> ended = _ -> flushesEnded = flushesBegun;
+      if (settings.appendonly.value()) {
+        saves.startOptional(call.changesTotal(), nowMillis, ended);
+      } else {
+        saves.start(call.changesTotal(), nowMillis, ended);
+      }
       return true;
     }
     Request next = queued.poll();
@@ -126,9 +131,10 @@ final class SaveRequests {
 
   /**
    * Called before FLUSHALL. Cancels a running save, because it would persist the keys that FLUSHALL
-   * deletes. If save points are the only persistence, also schedules a new save, as Redis does.
+   * deletes. If the RDB file follows the save points, also schedules a new save, as Redis does.
    *
-   * @return a supplier that is true until the new save ends or fails; null if no new save is needed
+   * @return a supplier that is true until the new save ends or fails; null if the reply need not
+   *     wait, because there is no such save or the AOF has the FLUSHALL
    */
   @Nullable BooleanSupplier flushingAll() {
     // Do not cancel the save of an earlier FLUSHALL. That save is short, and it might never finish
@@ -136,11 +142,11 @@ final class SaveRequests {
     if (isRequestedSaveRunning()) {
       snapshots.cancel();
     }
-    if (settings.appendonly.value() || settings.save.value().isEmpty()) {
+    if (!settings.followsSavePoints(saves.hasDump())) {
       return null;
     }
     long flush = ++flushes;
-    return () -> flushesEnded < flush;
+    return settings.appendonly.value() ? null : () -> flushesEnded < flush;
   }
 
   /** Called at shutdown. A save that began after that would never end, nor delete its file. */
@@ -157,7 +163,7 @@ final class SaveRequests {
 
   /** Whether client writes must be rejected because the last save failed. */
   boolean forbidWrites() {
-    return !saves.lastOk()
+    return saves.stopsWrites()
         && settings.stopWritesOnBgsaveError.value()
         && !settings.save.value().isEmpty();
   }

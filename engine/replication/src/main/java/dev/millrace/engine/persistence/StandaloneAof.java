@@ -36,6 +36,7 @@ final class StandaloneAof implements SingleBaseLog.Opener {
     boolean opened = false;
     try {
       SegmentedLog log = openLocked();
+      AbandonedMark.trySet(directory);
       opened = true;
       return log;
     } finally {

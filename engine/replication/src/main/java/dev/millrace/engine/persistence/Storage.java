@@ -61,10 +61,14 @@ public final class Storage implements StorageAtShutdown {
   private final WriteTimes writeTimes;
   private final ReplacedDatasets replacedDatasets;
   private final ForeignDumps dumps;
+  private final AbandonedMark abandoned;
   private final WritePeak peak = new WritePeak();
 
   /** Whether the AOF had failed before {@link #stop}. Owned by the thread that stops the server. */
   private boolean failedBeforeStop;
+
+  /** Whether the shutdown has saved the RDB file in place of a failed AOF. */
+  private volatile boolean isSavedInstead;
 
   /**
    * Does no I/O and starts no thread.
@@ -151,6 +155,7 @@ public final class Storage implements StorageAtShutdown {
         new ServerPersistence(
             dataset.call, dataset.clock, snapshots, saves, saveRequests, baseRequests, bases);
     checker = new BackgroundThread(environment, requests::submit);
+    abandoned = new AbandonedMark(config.persistence, lifeCycle, checker);
     repair =
         new LogRepair(
             aof, baseRequests, checker, position::offset, config.persistence.aofScrubRate::value);
@@ -173,6 +178,7 @@ public final class Storage implements StorageAtShutdown {
         core.config().persistence,
         store,
         snapshots,
+        saveRequests.saves(),
         bases,
         baseRequests,
         peak,
@@ -188,6 +194,10 @@ public final class Storage implements StorageAtShutdown {
   /** The AOF directories that this server has locked. Any thread. */
   public LogDirectories directories() {
     return directories;
+  }
+
+  AbandonedMark abandonedMark() {
+    return abandoned;
   }
 
   public ForeignDumps dumps() {
@@ -256,6 +266,10 @@ public final class Storage implements StorageAtShutdown {
    * Called before FLUSHALL. If the flush requires an RDB save, holds the reply until the save ends.
    */
   public void flushingAll() {
+    if (core.loading().isBlocking() && lifeCycle.isAppendonlyOn()) {
+      // The AOF is being replayed.
+      return;
+    }
     BooleanSupplier isUnsaved = persistence.flushingAll();
     Client client = core.dataset().call.current();
     if (isUnsaved != null && client != null) {
@@ -275,6 +289,11 @@ public final class Storage implements StorageAtShutdown {
 
   private boolean awaitsRenewal() {
     return baseRequests.has(BaseRequests.Cause.PROMOTION);
+  }
+
+  @Override
+  public boolean hasDump() {
+    return dumps.hasDump();
   }
 
   @Override
@@ -327,7 +346,13 @@ public final class Storage implements StorageAtShutdown {
     }
     saveRequests
         .saves()
-        .startInForeground(core.dataset().call.changesTotal(), core.clock().getAsLong(), ended);
+        .startInForeground(
+            core.dataset().call.changesTotal(),
+            core.clock().getAsLong(),
+            result -> {
+              isSavedInstead = result == SnapshotOutcome.Result.DONE && hasLogFailed();
+              ended.accept(result);
+            });
     core.requests().wake();
     return true;
   }
@@ -414,14 +439,21 @@ public final class Storage implements StorageAtShutdown {
     PersistenceSettings settings = core.config().persistence;
     DueSaves saves =
         new DueSaves(settings.save::value, saveRequests.saves(), core.dataset().call::changesTotal);
+    BooleanSupplier admitSave = rewrites::admitSave;
     return nowMillis -> {
+      abandoned.update();
       if (!core.shutdown().isInProgress() && !core.loading().isInProgress()) {
         repair.tick(nowMillis);
         compression.tick(nowMillis);
-        if (!snapshots.isRunning() && !saves.retry(nowMillis) && !settings.appendonly.value()) {
+        boolean hasAof = settings.appendonly.value();
+        boolean isRequired = !hasAof || saveRequests.saves().stopsWrites();
+        if (!snapshots.isRunning() && isRequired && !saves.retry(nowMillis) && !hasAof) {
           boolean _ = saves.start(nowMillis);
         }
         rewrites.tick(nowMillis);
+        if (hasAof && !snapshots.isRunning() && settings.followsSavePoints(hasDump())) {
+          saves.startOptional(nowMillis, admitSave);
+        }
       }
     };
   }
@@ -484,6 +516,9 @@ public final class Storage implements StorageAtShutdown {
     writeTimes.awaitWritten();
     executor.run(lifeCycle::stopJournal);
     store.awaitDrained(executor::submit);
+    if (abandoned.isWanted() || (isSavedInstead && failedBeforeStop)) {
+      AbandonedMark.trySet(core.config().persistence.logDirectory());
+    }
   }
 
   /**

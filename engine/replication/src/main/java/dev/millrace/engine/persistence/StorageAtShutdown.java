@@ -13,6 +13,9 @@ public interface StorageAtShutdown {
   /** Whether a restart would load the AOF. False until the first base snapshot is written. */
   boolean isComplete();
 
+  /** Whether the start has found an RDB file, or one was saved since. */
+  boolean hasDump();
+
   /** Whether the AOF has failed, so that even what was written to it may be lost. */
   boolean hasLogFailed();
 

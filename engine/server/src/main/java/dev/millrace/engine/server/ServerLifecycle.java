@@ -12,7 +12,6 @@ import dev.millrace.engine.persistence.StorageAtShutdown;
 import dev.millrace.engine.process.Supervision;
 import dev.millrace.engine.replication.ReplicasAtShutdown;
 import dev.millrace.engine.snapshot.SnapshotOutcome;
-import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -25,9 +24,8 @@ import org.slf4j.LoggerFactory;
  * and the final save have every acknowledged write. The server waits up to {@code shutdown-timeout}
  * for all replicas to catch up.
  *
- * <p>If save points are configured and the AOF is off, the server then saves the RDB file. It may
- * also save with the AOF on, so that an operator can switch back to Redis: see {@link
- * #redisWouldLoadRdb}.
+ * <p>If the RDB file follows the save points, the server then saves it. Beside a sound AOF, a
+ * failure of that save does not cancel the shutdown.
  *
  * <p>Owned by: executor thread.
  */
@@ -51,7 +49,6 @@ final class ServerLifecycle implements Lifecycle {
   private final ShutdownProgress progress;
   private final Supervision supervision;
   private final ExitActions exitActions;
-  private final boolean hadRdbFile;
 
   /** The failure callbacks of all shutdown requests, called if the shutdown is cancelled. */
   private final List<Consumer<String>> failureCallbacks = new ArrayList<>();
@@ -84,7 +81,6 @@ final class ServerLifecycle implements Lifecycle {
     this.progress = progress;
     this.supervision = supervision;
     this.exitActions = exitActions;
-    hadRdbFile = Files.exists(config.persistence.rdbFile());
   }
 
   @Override
@@ -162,7 +158,9 @@ final class ServerLifecycle implements Lifecycle {
         && !waitsForScript) {
       waitsForScript = true;
       LOG.warn(
-          "The shutdown cannot save the dataset until the running script ends, because it has written or is part of a transaction. To exit without saving, send SHUTDOWN NOSAVE FORCE.");
+          "The shutdown cannot save the dataset until the running script ends, because it has"
+              + " written or is part of a transaction. To exit without saving, send SHUTDOWN NOSAVE"
+              + " FORCE.");
     }
   }
 
@@ -209,12 +207,14 @@ final class ServerLifecycle implements Lifecycle {
     long unwritable = checksLog && !hasFailed ? storage.unwritableBytes() : 0;
     if (hasFailed && options.save() == null) {
       LOG.warn(
-          "The AOF has failed, can't exit: the next start may not find the dataset. Try again once the AOF is renewed, save the dataset to the RDB file with SHUTDOWN SAVE, or exit without it with SHUTDOWN NOSAVE.");
+          "The AOF has failed, can't exit: the next start may not find the dataset. Try again once"
+              + " the AOF is renewed, save the dataset to the RDB file with SHUTDOWN SAVE, or exit"
+              + " without it with SHUTDOWN NOSAVE.");
       fail();
     } else if (unwritable > 0 && !Boolean.FALSE.equals(options.save())) {
       LOG.warn(
-          "The last {} bytes of writes cannot be written to the AOF, can't exit. Free disk space and"
-              + " try again, or discard them with SHUTDOWN NOSAVE.",
+          "The last {} bytes of writes cannot be written to the AOF, can't exit. Free disk space"
+              + " and try again, or discard them with SHUTDOWN NOSAVE.",
           unwritable);
       fail();
     } else if (checksLog && !isLoading && storage.isCheckAwaited()) {
@@ -225,9 +225,12 @@ final class ServerLifecycle implements Lifecycle {
       progress.enter(Stage.AWAITS_BASE);
     } else if (checksLog && options.save() == null && storage.needsRepair()) {
       LOG.warn(
-          "A file of the AOF is missing or corrupt and the AOF could not be repaired, can't exit: the next start would not find the dataset. Free disk space and try again, save the dataset to the RDB file with SHUTDOWN SAVE, or exit without it with SHUTDOWN NOSAVE.");
+          "A file of the AOF is missing or corrupt and the AOF could not be repaired, can't exit:"
+              + " the next start would not find the dataset. Free disk space and try again, save"
+              + " the dataset to the RDB file with SHUTDOWN SAVE, or exit without it with SHUTDOWN"
+              + " NOSAVE.");
       fail();
-    } else if (isLoading || !wantsRdbFile(appendonly)) {
+    } else if (isLoading || !wantsRdbFile()) {
       // A partly loaded dataset must not overwrite the complete RDB file.
       exit();
     } else if (progress.stage() != Stage.AWAITS_SAVE) {
@@ -236,21 +239,10 @@ final class ServerLifecycle implements Lifecycle {
     }
   }
 
-  private boolean wantsRdbFile(boolean appendonly) {
+  private boolean wantsRdbFile() {
     Boolean save = options.save();
-    boolean hasSavePoints = !config.persistence.save.value().isEmpty();
     return config.mode().hasDataset()
-        && (save == null ? hasSavePoints && (!appendonly || redisWouldLoadRdb()) : save);
-  }
-
-  /**
-   * Whether redis-server would load the RDB file instead of the AOF, if started with this
-   * configuration. The shutdown then saves the RDB file, so that an operator can switch back to
-   * Redis without getting stale data.
-   */
-  private boolean redisWouldLoadRdb() {
-    return !config.persistence.appendonly.isExplicit()
-        && (hadRdbFile || config.persistence.save.isExplicit());
+        && (save == null ? config.persistence.followsSavePoints(storage.hasDump()) : save);
   }
 
   private void saveEnded(SnapshotOutcome.Result result) {
@@ -263,13 +255,20 @@ final class ServerLifecycle implements Lifecycle {
       progress.enter(Stage.AWAITS_SAVE);
     } else if (result == SnapshotOutcome.Result.DONE) {
       exit();
-    } else if (options.force()) {
+    } else if (options.force() || (options.save() == null && isAofSufficient())) {
       LOG.warn("Error trying to save the DB. Exit anyway.");
       exit();
     } else {
       LOG.warn("Error trying to save the DB, can't exit.");
       fail();
     }
+  }
+
+  private boolean isAofSufficient() {
+    return config.persistence.appendonly.value()
+        && storage.isComplete()
+        && !storage.hasLogFailed()
+        && storage.unwritableBytes() == 0;
   }
 
   private void exit() {
@@ -286,7 +285,8 @@ final class ServerLifecycle implements Lifecycle {
       case NONE -> Exit.CLEAN;
       case MISSING_FILE ->
           Exit.failed(
-              "A file of the AOF is missing or corrupt: the next start cannot load the dataset from it");
+              "A file of the AOF is missing or corrupt: the next start cannot load the dataset from"
+                  + " it");
       case FAILED ->
           Exit.failed("The AOF had failed before the shutdown: acknowledged writes may be lost");
       case UNWRITTEN_END ->
@@ -296,7 +296,8 @@ final class ServerLifecycle implements Lifecycle {
       case NO_BASE_OF_PROMOTION ->
           options.force()
               ? Exit.failed(
-                  "The AOF base that follows the promotion was not written (FORCE): the next start finds the dataset from before the promotion")
+                  "The AOF base that follows the promotion was not written (FORCE): the next start"
+                      + " finds the dataset from before the promotion")
               : Exit.CLEAN;
     };
   }

@@ -19,11 +19,11 @@ import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.core.PausedExpiry;
 import dev.millrace.engine.following.Following;
 import dev.millrace.engine.following.delay.DelayAtStart;
+import dev.millrace.engine.persistence.AbandonedMark;
 import dev.millrace.engine.persistence.AofSettings;
 import dev.millrace.engine.persistence.ChannelCopy;
 import dev.millrace.engine.persistence.ForeignDumps;
 import dev.millrace.engine.persistence.LogDirectories;
-import dev.millrace.engine.persistence.PreviousLog;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.recovery.DatasetLoader;
 import dev.millrace.engine.recovery.LoadProgress;
@@ -52,7 +52,7 @@ import org.slf4j.LoggerFactory;
  * <p>Normally the dataset is loaded from the AOF: the newest base snapshot, then the later writes.
  * If the AOF is off or empty, the RDB file is loaded, if there is one. If the AOF is empty, that
  * file also becomes its first base snapshot. An AOF written by redis-server is converted by {@link
- * RedisLogImport}.
+ * RedisLogImport}. {@link StartRule} decides if there are both an AOF and an RDB file.
  *
  * @param log the AOF to append to; null with {@code appendonly no}, or if a redis-server AOF must
  *     be imported first
@@ -126,26 +126,17 @@ public record Startup(
       throw new IOException(missingLogError);
     }
     if (!config.persistence.appendonly.value()) {
+      new StartChoice(environment, config).withoutAof(directories);
       directories.deleteTemporaryFiles(config.persistence.logDirectory());
       return ofRdb(environment, config);
     }
-    config.persistence.savePointsWarning().ifPresent(LOG::warn);
     Files.createDirectories(config.persistence.directory());
     // Lock the directory first, or recovery could mistake another server's unfinished write for
     // corruption.
     directories.lock(config.persistence.logDirectory(), DirectoryLock.SHUTDOWN_WAIT);
     RedisLogImport.finishInterrupted(config);
-    PreviousLog previous =
-        new PreviousLog(
-            environment,
-            config.persistence.logDirectory(),
-            config.persistence.appendfilename.value());
-    if (previous.restore()) {
-      // The server has run without that AOF, and may have saved meanwhile.
-      LeftoverLog.renameIfOlder(environment, config);
-    } else {
-      LeftoverLog.renameIfStale(environment, config);
-    }
+    new StartChoice(environment, config).withAof();
+    AbandonedMark.clear(config.persistence.logDirectory());
     RedisLog redisLog = RedisLog.find(config);
     if (redisLog != null) {
       return ofRedisLog(environment, redisLog);

@@ -16,8 +16,7 @@
  * keeps its master's ID.
  *
  * <p>A redis-server AOF is replayed and becomes the first base snapshot ({@code RedisLogImport}).
- * If the configuration does not mention {@code appendonly} and the RDB file is newer than the AOF,
- * the RDB file is loaded and the AOF is renamed ({@code LeftoverLog}).
+ * {@code StartRule} chooses between the AOF and the RDB file, or refuses the start.
  */
 @NullMarked
 package dev.millrace.engine.startup;

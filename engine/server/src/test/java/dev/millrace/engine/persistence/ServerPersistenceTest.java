@@ -321,12 +321,7 @@ class ServerPersistenceTest {
   }
 
   @Test
-  void flushallShouldSaveOnlyIfTheAofIsOffAndSavePointsAreSet() throws ConfigException {
-    set("appendonly", "yes");
-    assertThat(persistence.flushingAll()).isNull();
-    nextRound();
-    assertThat(snapshots.isRunning()).isFalse();
-    set("appendonly", "no");
+  void flushallShouldNotSaveWithoutSavePoints() throws ConfigException {
     set("save", "");
     assertThat(persistence.flushingAll()).isNull();
     nextRound();

@@ -74,6 +74,11 @@ class ServerLifecycleTest {
     }
 
     @Override
+    public boolean hasDump() {
+      return false;
+    }
+
+    @Override
     public boolean hasLogFailed() {
       return logFailed;
     }
@@ -240,11 +245,12 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldSkipTheFinalSaveByDefaultWhenAofIsEnabled() throws ConfigException {
+  void aFailedFinalSaveShouldNotKeepAServerWithAnAofFromExiting() throws ConfigException {
     set("save", "900 1");
     set("appendonly", "yes");
     shutdown(Shutdown.DEFAULT);
-    assertThat(savesStarted).isZero();
+    assertThat(savesStarted).isOne();
+    endSave(Result.FAILED);
     assertThat(exitCalls).isOne();
   }
 

@@ -189,17 +189,17 @@ class EarlierDumpTest {
 
   @Test
   @Simulated
-  void aDumpWithWritesThatTheAofLacksShouldBeKept() throws IOException {
+  void aDumpWithWritesThatTheAofLacksShouldBeLoaded() throws IOException {
     SimulatedServer server = SimulatedServer.start("appendonly yes", "save \"\"");
     saved(server);
     server.stop();
     server.restart("appendonly no");
-    String withoutAof = saved(server);
+    saved(server);
     server.stop();
     server.restart();
 
-    assertThat(server.client().text("GET", "counter")).isEqualTo("1");
-    assertNamesAndKeeps(server, withoutAof);
+    assertThat(server.client().text("GET", "counter")).isEqualTo("2");
+    assertSetsNothingAside(server);
   }
 
   @Test

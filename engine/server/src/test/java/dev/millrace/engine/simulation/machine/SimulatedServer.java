@@ -77,6 +77,19 @@ public final class SimulatedServer implements Peer, AutoCloseable {
 
   /** Restarts the server with {@code more} appended to its original directives. */
   public void restart(String... more) {
+    Node node = launch(more);
+    eventually(() -> node.log().stream().anyMatch(line -> line.contains("Ready to accept")));
+  }
+
+  /** As {@link #restart}, for a start that must fail. Returns its server log. */
+  public String refusedRestart(String... more) {
+    Node node = launch(more);
+    eventually(() -> !node.isRunning());
+    return String.join("\n", node.log());
+  }
+
+  /** As {@link #restart}, but returns at once. */
+  public Node launch(String... more) {
     FileSystem files = disk.mount();
     Stream<String> all =
         Stream.of(List.of("enable-debug-command yes"), directives, List.of(more))
@@ -85,7 +98,7 @@ public final class SimulatedServer implements Peer, AutoCloseable {
     node.onEnd(() -> unmount(files));
     runs.add(node);
     client = null;
-    eventually(() -> node.log().stream().anyMatch(line -> line.contains("Ready to accept")));
+    return node;
   }
 
   private static void unmount(FileSystem files) {

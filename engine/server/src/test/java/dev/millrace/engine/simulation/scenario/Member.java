@@ -273,6 +273,11 @@ final class Member {
       require(
           events.since(startedNanos, TIGHT_DISK, FILE_REMOVED),
           "exited with status " + status + " on a healthy disk");
+    } else if (hasLogged("appendonly no would ignore")) {
+      // The setting was changed while the server was down, or it died before it could mark its AOF.
+      require(events.isOngoing(NO_AOF), "refuses to ignore an AOF that it should load");
+      trace("has its AOF moved away");
+      disk.remove("/" + DIRECTORY, "appendonlydir");
     } else if (events.since(startedNanos, FILE_REMOVED)) {
       wipe();
     } else {

@@ -1,0 +1,108 @@
+package dev.millrace.engine.persistence;
+
+import dev.millrace.aof.files.FileSegmentStore;
+import dev.millrace.aof.ledger.LedgerFiles;
+import dev.millrace.engine.admin.BackgroundThread;
+import dev.millrace.engine.config.PersistenceSettings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The AOF's file {@code ledger/abandoned}. It tells the next start that a server has stopped
+ * relying on this AOF, although the AOF may go on growing for replicas.
+ *
+ * <p>Owned by: executor thread. The static methods do I/O.
+ */
+public final class AbandonedMark {
+  private static final Logger LOG = LoggerFactory.getLogger(AbandonedMark.class);
+
+  private enum State {
+    UNMARKED,
+    MARKED,
+    CHANGING,
+    /** A change has failed. */
+    UNKNOWN
+  }
+
+  private final PersistenceSettings settings;
+  private final AofLifeCycle lifeCycle;
+  private final BackgroundThread thread;
+  private State state = State.UNMARKED;
+
+  AbandonedMark(PersistenceSettings settings, AofLifeCycle lifeCycle, BackgroundThread thread) {
+    this.settings = settings;
+    this.lifeCycle = lifeCycle;
+    this.thread = thread;
+  }
+
+  /** Makes the mark follow {@code appendonly}. A later call retries a change that has failed. */
+  void update() {
+    State wanted = isWanted() ? State.MARKED : State.UNMARKED;
+    if (state == wanted || state == State.CHANGING || lifeCycle.state() == LogState.STARTING) {
+      return;
+    }
+    state = State.CHANGING;
+    Path directory = settings.logDirectory();
+    thread.run(
+        () -> {
+          write(directory, wanted == State.MARKED);
+          return wanted;
+        },
+        (_, failure) -> {
+          state = failure == null ? wanted : State.UNKNOWN;
+          if (failure == null) {
+            update();
+          }
+        });
+  }
+
+  /** Whether the server has a persistent AOF, and {@code appendonly} was turned off. Any thread. */
+  boolean isWanted() {
+    return lifeCycle.isForRestart() && !lifeCycle.isAppendonlyOn();
+  }
+
+  /** Whether the AOF in a directory is marked. */
+  public static boolean isIn(Path directory) {
+    return Files.exists(path(directory));
+  }
+
+  /** Marks an AOF if possible. Without the mark, a start may refuse to ignore that AOF. */
+  public static void trySet(Path directory) {
+    try {
+      write(directory, true);
+    } catch (IOException e) {
+      LOG.info("Cannot mark {} as abandoned: {}", directory, e.toString());
+    }
+  }
+
+  /** Removes the mark from an AOF that is used again. */
+  public static void clear(Path directory) throws IOException {
+    write(directory, false);
+  }
+
+  private static void write(Path directory, boolean isMarked) throws IOException {
+    Path ledger = directory.resolve(LedgerFiles.DIRECTORY);
+    if (isIn(directory) == isMarked || !Files.isDirectory(directory)) {
+      return;
+    }
+    if (isMarked) {
+      Files.createDirectories(ledger);
+      try {
+        Files.createFile(path(directory));
+      } catch (IOException full) {
+        // A rename needs no space, and the next start can do without the note.
+        Files.move(DumpNote.pathIn(directory), path(directory));
+      }
+    } else {
+      Files.delete(path(directory));
+    }
+    FileSegmentStore.syncDirectory(ledger);
+  }
+
+  private static Path path(Path directory) {
+    return directory.resolve(LedgerFiles.DIRECTORY).resolve("abandoned");
+  }
+}
