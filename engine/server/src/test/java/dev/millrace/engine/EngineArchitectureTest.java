@@ -113,6 +113,7 @@ class EngineArchitectureTest {
                     "Supervision",
                     "StopSignals",
                     "OomScore",
+                    "ProcessList",
                     "StandardOutputLog",
                     "DnsCache"),
             "offline",
