@@ -14,8 +14,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The life of a deployment with a nightly backup and a reader of the change stream. Only this
- * module has both. The seeds take turns among three ways to fail over.
+ * The life of a deployment with a nightly backup, a reader of the change stream and a client that
+ * relies on WAIT. Only this module has them all. The seeds take turns among three ways to fail
+ * over.
  */
 @Tag("slow")
 final class ObservedLifeTest extends LifeSimulation {
@@ -34,6 +35,7 @@ final class ObservedLifeTest extends LifeSimulation {
   protected List<Observer> newObservers(World world, Draw draw) {
     return List.of(
         new NightlyBackup(world, draw.split(), scratch.resolve("backup" + world.seed())),
-        new MovingReader(world, draw.split()));
+        new MovingReader(world, draw.split()),
+        new WaitingClient(world));
   }
 }

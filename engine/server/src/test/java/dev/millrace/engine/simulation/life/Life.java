@@ -139,6 +139,7 @@ final class Life {
   private Observer.View view() {
     return new Observer.View(
         nodes.master(),
+        nodes.replicas(),
         nodes.present().stream().filter(nodes::hasAof).toList(),
         nodes.away(),
         dataset.keys(),

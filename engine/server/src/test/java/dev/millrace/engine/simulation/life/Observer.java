@@ -9,6 +9,7 @@ public interface Observer {
   /**
    * The deployment between two events, when every present node has all writes.
    *
+   * @param replicas the other present nodes
    * @param withAof the present nodes that have an AOF
    * @param away the nodes that have left and not returned
    * @param keys those that begin with {@link #KEY_PREFIX}
@@ -16,6 +17,7 @@ public interface Observer {
    */
   record View(
       Service master,
+      List<Service> replicas,
       List<Service> withAof,
       List<Service> away,
       Set<String> keys,
