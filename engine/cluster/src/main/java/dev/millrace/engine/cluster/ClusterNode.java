@@ -9,6 +9,7 @@ import dev.millrace.engine.cluster.migration.Imports;
 import dev.millrace.engine.cluster.migration.MigrationCommand;
 import dev.millrace.engine.cluster.migration.OpenSlotsFeed;
 import dev.millrace.engine.cluster.migration.SetSlotCommand;
+import dev.millrace.engine.cluster.migration.UnsettledKeys;
 import dev.millrace.engine.cluster.state.Cluster;
 import dev.millrace.engine.cluster.state.Node;
 import dev.millrace.engine.cluster.state.NodesFileException;
@@ -18,6 +19,7 @@ import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.KeyWait;
+import dev.millrace.engine.command.SentKeys;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.following.link.MasterCheck;
@@ -147,14 +149,16 @@ final class ClusterNode implements Membership, AutoCloseable {
     BackgroundThread writer =
         new BackgroundThread(server.machine().environment(), server.executor());
     components = new Components(server, copies, imports, migration, openSlots, bus, writer);
-    host.attach(server, copies, _ -> onSlotsLost());
+    StreamRecords records = new StreamRecords(server, copies);
+    UnsettledKeys unsettled = new UnsettledKeys(cluster, server, records);
+    host.attach(server, copies, unsettled, _ -> onSlotsLost());
     if (config.consensus.isOn()) {
-      cluster.storedRecord().attach(new StreamRecords(server, copies));
+      cluster.storedRecord().attach(records);
     }
     server.clients().pauses().handoffs(new HeldSlots(redirects, cluster));
     cluster.requests().onResume(server.clients().pauses()::retryWaiting);
     cluster.handoffs().onResume(server.clients().pauses()::retryWaiting);
-    redirects.attach(server.keyspace().database(0));
+    redirects.attach(server.keyspace().database(0), unsettled);
     world.attach(bus, writer);
     bus.listen(settings.busPort());
     config.cluster.announced().forEach(directive -> directive.onChange(this::settingsChanged));
@@ -247,7 +251,8 @@ final class ClusterNode implements Membership, AutoCloseable {
     String announced = config.cluster.announceIp.value();
     if (!NodeText.isHost(announced)) {
       LOG.warn(
-          "Ignoring cluster-announce-ip {}: it is not an address or a host name of at most 45 characters. Use cluster-announce-hostname",
+          "Ignoring cluster-announce-ip {}: it is not an address or a host name of at most 45"
+              + " characters. Use cluster-announce-hostname",
           announced);
     }
     cluster.settingsChanged();
@@ -260,7 +265,17 @@ final class ClusterNode implements Membership, AutoCloseable {
 
   @Override
   public ShardRole shardRole() {
-    return new ElectedRole(cluster, config, redirects.readAsReplica());
+    return new ElectedRole(
+        cluster,
+        config,
+        redirects.readAsReplica(),
+        host::unsettled,
+        () -> redirects.fence().elected(server().clients().all()));
+  }
+
+  @Override
+  public SentKeys sentKeys() {
+    return host.unsettled();
   }
 
   @Override

@@ -1,7 +1,7 @@
 package dev.millrace.engine.cluster;
 
+import dev.millrace.engine.cluster.migration.UnsettledKeys;
 import dev.millrace.engine.cluster.state.Cluster;
-import dev.millrace.engine.cluster.state.Host;
 import dev.millrace.engine.cluster.state.Link;
 import dev.millrace.engine.cluster.state.Node;
 import dev.millrace.engine.cluster.state.SlotRange;
@@ -17,6 +17,7 @@ import dev.millrace.engine.config.ClusterSettings.EndpointType;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.keyspace.Slots;
+import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.nio.charset.StandardCharsets;
@@ -37,7 +38,7 @@ final class ClusterQueries {
   private final Cluster cluster;
   private final Endpoints endpoints;
   private final Supplier<Slots> keys;
-  private final Host host;
+  private final ServerHost host;
   private final CommittedReplies committed;
   private final BooleanSupplier isLoading;
 
@@ -53,7 +54,7 @@ final class ClusterQueries {
       Cluster cluster,
       Endpoints endpoints,
       Supplier<Slots> keys,
-      Host host,
+      ServerHost host,
       CommittedReplies committed,
       BooleanSupplier isLoading) {
     this.committed = committed;
@@ -332,11 +333,24 @@ final class ClusterQueries {
     }
     long shown = Math.min(wanted, keysIn((int) slot, call));
     call.reply().array(shown);
+    // Deleted keys are among these, so that the next MIGRATE deletes their copies on the target.
+    UnsettledKeys unsettled = host.unsettled();
+    List<byte[]> first = unsettled.of((int) slot);
+    first.stream().limit(shown).forEach(call.reply()::bulk);
+    long[] left = {shown - first.size()};
     keys.get()
         .forEachUpTo(
             (int) slot,
-            shown,
-            entry -> call.reply().bulk(Entry.keyAddress(entry), Entry.keyLength(entry)));
+            Math.min(shown, keys.get().keys((int) slot)),
+            entry -> {
+              long address = Entry.keyAddress(entry);
+              int length = Entry.keyLength(entry);
+              boolean isListed =
+                  !first.isEmpty() && unsettled.contains((int) slot, Memory.bytes(address, length));
+              if (!isListed && left[0]-- > 0) {
+                call.reply().bulk(address, length);
+              }
+            });
   }
 
   private static CommandHandler help() {

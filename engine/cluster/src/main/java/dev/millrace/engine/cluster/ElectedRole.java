@@ -1,5 +1,6 @@
 package dev.millrace.engine.cluster;
 
+import dev.millrace.engine.cluster.migration.UnsettledKeys;
 import dev.millrace.engine.cluster.state.Changes.Failover;
 import dev.millrace.engine.cluster.state.Cluster;
 import dev.millrace.engine.cluster.state.Node;
@@ -14,6 +15,7 @@ import java.util.BitSet;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -41,10 +43,19 @@ final class ElectedRole implements ShardRole {
   private final Cluster cluster;
   private final Config config;
   private final BitSet slotsRead;
+  private final Supplier<UnsettledKeys> unsettled;
+  private final Runnable fenceConnections;
   private long callsWithoutLeader;
   private long callsWithUnknownFollower;
 
-  ElectedRole(Cluster cluster, Config config, BitSet slotsRead) {
+  ElectedRole(
+      Cluster cluster,
+      Config config,
+      BitSet slotsRead,
+      Supplier<UnsettledKeys> unsettled,
+      Runnable fenceConnections) {
+    this.unsettled = unsettled;
+    this.fenceConnections = fenceConnections;
     this.slotsRead = slotsRead;
     this.cluster = cluster;
     this.config = config;
@@ -52,12 +63,14 @@ final class ElectedRole implements ShardRole {
 
   @Override
   public void elected(String group, long epoch, long forcedEpoch) {
-    cluster.adoption().elected(group, epoch, forcedEpoch);
+    unsettled.get().elected(() -> cluster.adoption().elected(group, epoch, forcedEpoch));
+    fenceConnections.run();
     cluster.updateAndSave();
   }
 
   @Override
   public void deposed() {
+    unsettled.get().deposed();
     cluster.adoption().deposed();
   }
 
@@ -144,8 +157,8 @@ final class ElectedRole implements ShardRole {
     }
     if (++callsWithUnknownFollower % CALLS_BETWEEN_WARNINGS == CALLS_BEFORE_WARNING) {
       LOG.warn(
-          "The follower at {} (node {}) has not joined the cluster, so it cannot replace this leader."
-              + " Check that its cluster bus port is reachable, or run CLUSTER MEET for it",
+          "The follower at {} (node {}) has not joined the cluster, so it cannot replace this"
+              + " leader. Check that its cluster bus port is reachable, or run CLUSTER MEET for it",
           hosts.getFirst(),
           parts[0]);
     }

@@ -1,6 +1,7 @@
 package dev.millrace.engine.cluster;
 
 import dev.millrace.engine.cluster.migration.SlotFinder;
+import dev.millrace.engine.cluster.migration.UnsettledKeys;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandFlag;
@@ -32,6 +33,12 @@ final class KeySlots implements SlotFinder {
   private boolean channels;
   private int present;
   private int absent;
+  private @Nullable UnsettledKeys unsettled;
+
+  /** Makes the keys for which this node still answers count as present. */
+  void countAsPresent(UnsettledKeys keys) {
+    unsettled = keys;
+  }
 
   /**
    * Finds the hash slot of a request's keys.
@@ -114,12 +121,19 @@ final class KeySlots implements SlotFinder {
       hasDistinctKeys = true;
     }
     if (database != null) {
-      if (database.exists(address, length, SlotHashing.KEYS.hash(address, length))) {
+      if (database.exists(address, length, SlotHashing.KEYS.hash(address, length))
+          || isUnsettled(own, address, length)) {
         present++;
       } else {
         absent++;
       }
     }
+  }
+
+  private boolean isUnsettled(int keySlot, long address, int length) {
+    return unsettled != null
+        && unsettled.hasAny(keySlot)
+        && unsettled.contains(keySlot, Memory.bytes(address, length));
   }
 
   boolean hasDistinctKeys() {

@@ -1,5 +1,6 @@
 package dev.millrace.engine.cluster;
 
+import dev.millrace.engine.cluster.migration.UnsettledKeys;
 import dev.millrace.engine.cluster.state.Cluster;
 import dev.millrace.engine.cluster.state.Node;
 import dev.millrace.engine.cluster.state.SlotTable;
@@ -48,6 +49,8 @@ final class Redirects implements SlotCheck {
       "TRYAGAIN This replica has not synced with its master yet";
   private static final String NOT_LEADER =
       "TRYAGAIN The slot is being migrated, and this node is not the leader of its shard";
+  private static final String FENCED =
+      "TRYAGAIN A later MIGRATE or an election has replaced this connection; repeat the command";
   private static final String NOT_LOCAL =
       "ERR Script attempted to access a non local key in a cluster node";
 
@@ -58,6 +61,7 @@ final class Redirects implements SlotCheck {
   private final RedisVersion version;
   private final Endpoints endpoints;
   private final KeySlots keys = new KeySlots();
+  private final RestoreFence fence = new RestoreFence();
   private final SlotTable slots;
   private final BooleanSupplier readsAreLinearizable;
   private final BooleanSupplier servesReads;
@@ -91,8 +95,13 @@ final class Redirects implements SlotCheck {
   }
 
   /** Sets the database once the keyspace exists. */
-  void attach(Database databaseZero) {
+  void attach(Database databaseZero, UnsettledKeys unsettled) {
     database = databaseZero;
+    keys.countAsPresent(unsettled);
+  }
+
+  RestoreFence fence() {
+    return fence;
   }
 
   @Override
@@ -151,6 +160,7 @@ final class Redirects implements SlotCheck {
       known =
           command.lastKey() == command.firstKey()
               && command.keySpecs().size() == 1
+              && !command.has(CommandFlag.ASKING)
               && !OneDatabase.mayRefuse(command);
       simple[number] = known;
     }
@@ -189,6 +199,13 @@ final class Redirects implements SlotCheck {
     Node self = cluster.nodes().self();
     Node target = owner == self ? slots.migratingTo(slot) : null;
     boolean importing = target == null && slots.importingFrom(slot) != null;
+    if (command.has(CommandFlag.ASKING)
+        && (importing || owner == self)
+        && !client.isMasterOrInternal()
+        && !fence.admits(client, slot, importing)) {
+      client.closeAfterReply();
+      return FENCED;
+    }
     if (target != null || importing) {
       if (command.name().equals("migrate")) {
         return null;

@@ -1,6 +1,7 @@
 package dev.millrace.engine.cluster;
 
 import dev.millrace.engine.cluster.migration.Copies;
+import dev.millrace.engine.cluster.migration.UnsettledKeys;
 import dev.millrace.engine.cluster.state.Host;
 import dev.millrace.engine.cluster.state.SlotRange;
 import dev.millrace.engine.cluster.wire.Address;
@@ -40,6 +41,7 @@ final class ServerHost implements Host {
   private @Nullable PluginContext context;
   private final BitSet lost = new BitSet();
   private @Nullable Copies copies;
+  private @Nullable UnsettledKeys unsettled;
   private Consumer<BitSet> onSlotsLeft = gone -> {};
 
   /**
@@ -48,7 +50,8 @@ final class ServerHost implements Host {
    * @param slotCopies tracks the keys that are stored on this node but belong to other masters
    * @param left called with the slots that this shard no longer owns
    */
-  void attach(PluginContext server, Copies slotCopies, Consumer<BitSet> left) {
+  void attach(PluginContext server, Copies slotCopies, UnsettledKeys sent, Consumer<BitSet> left) {
+    unsettled = sent;
     context = server;
     copies = slotCopies;
     onSlotsLeft = left;
@@ -56,6 +59,10 @@ final class ServerHost implements Host {
 
   private Copies copies() {
     return Objects.requireNonNull(copies);
+  }
+
+  UnsettledKeys unsettled() {
+    return Objects.requireNonNull(unsettled);
   }
 
   private PluginContext server() {
@@ -147,7 +154,9 @@ final class ServerHost implements Host {
 
   @Override
   public long keys(int slot) {
-    return copies().has(slot) ? 0 : server().keyspace().slots().keys(slot);
+    return copies().has(slot)
+        ? 0
+        : server().keyspace().slots().keys(slot) + unsettled().deleted(slot);
   }
 
   @Override

@@ -31,7 +31,7 @@ final class StreamRecords implements RecordStore {
 
   @Override
   public String latest() {
-    return server.keyspace().slotRecord();
+    return server.keyspace().shardState().slotRecord();
   }
 
   @Override
@@ -56,7 +56,7 @@ final class StreamRecords implements RecordStore {
   public void append(String record, Runnable committed) {
     ReplicaLinks replication = server.replication();
     replication.pingNow(SlotRecordPing.argument(record));
-    server.keyspace().slotRecord(record);
+    server.keyspace().shardState(server.keyspace().shardState().withSlotRecord(record));
     replication
         .commit()
         .whenCommitted(

@@ -38,7 +38,7 @@ public final class Keyspace implements AutoCloseable {
   private final ActiveRehash rehash;
   private boolean hasLocalWrites;
   private volatile SourceFacts sourceFacts = SourceFacts.NONE;
-  private String slotRecord = "";
+  private ShardState shardState = ShardState.NONE;
   private final Database[] databases;
   private final Database scratchDatabase;
   private final @Nullable Slots slots;
@@ -344,16 +344,12 @@ public final class Keyspace implements AutoCloseable {
     sourceFacts = facts;
   }
 
-  /**
-   * What a cluster shard with voters has last written about its slots, up to this dataset's offset;
-   * empty if nothing. Only the cluster plugin interprets the text.
-   */
-  public String slotRecord() {
-    return slotRecord;
+  public ShardState shardState() {
+    return shardState;
   }
 
-  public void slotRecord(String text) {
-    slotRecord = text;
+  public void shardState(ShardState state) {
+    shardState = state;
   }
 
   /** Per-key introspection, as for OBJECT and MEMORY USAGE. */
@@ -511,7 +507,7 @@ public final class Keyspace implements AutoCloseable {
     hasLocalWrites = other.hasLocalWrites;
     other.hasLocalWrites = had;
     sourceFacts = other.sourceFacts;
-    slotRecord = other.slotRecord;
+    shardState = other.shardState;
   }
 
   /** Frees everything; the keyspace is not to be used afterwards. */

@@ -159,7 +159,9 @@ public final class KeyspaceLoader implements RdbVisitor {
     if (name.equals(RdbHeader.ReplicationPoint.LOCAL_WRITES)) {
       keyspace.localWrites(true);
     } else if (name.equals(RdbHeader.SLOT_RECORD)) {
-      keyspace.slotRecord(value);
+      keyspace.shardState(keyspace.shardState().withSlotRecord(value));
+    } else if (name.equals(RdbHeader.SENT_KEYS)) {
+      keyspace.shardState(keyspace.shardState().withSentKeys(value));
     } else if (ModuleTypes.SOURCE_FACTS.stream().anyMatch(fact -> fact.auxField().equals(name))) {
       keyspace.sourceFacts(keyspace.sourceFacts().with(name, value));
     } else {

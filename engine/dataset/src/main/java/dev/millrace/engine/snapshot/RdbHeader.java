@@ -21,8 +21,11 @@ public record RdbHeader(
     @Nullable ReplicationPoint replication,
     boolean aofBase,
     Map<String, String> extraFields) {
-  /** The name of the aux field that stores {@code Keyspace.slotRecord}. */
+  /** The name of the aux field that stores {@code ShardState.slotRecord}. */
   public static final String SLOT_RECORD = "millrace-slots";
+
+  /** The name of the aux field that stores {@code ShardState.sentKeys}. */
+  public static final String SENT_KEYS = "millrace-sent-keys";
 
   /** Creates a header with only the standard Redis fields. */
   public RdbHeader(

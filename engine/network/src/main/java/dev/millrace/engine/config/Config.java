@@ -145,7 +145,7 @@ public final class Config {
   @Nullable String busProtectionFault() {
     return cluster.enabled.value() && cluster.busPortProtectedMode.value() && !tls.cluster.value()
         ? "cluster-bus-port-protected-mode forbids a cluster bus without authentication: set"
-              + " tls-cluster yes"
+            + " tls-cluster yes"
         : null;
   }
 

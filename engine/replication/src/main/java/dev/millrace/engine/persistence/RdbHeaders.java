@@ -65,8 +65,11 @@ final class RdbHeaders {
     Map<String, String> auxFields = keyspace.skipped().auxFields();
     auxFields.putAll(keyspace.sourceFacts().auxFields());
     auxFields.putAll(dumps.auxFields());
-    if (!keyspace.slotRecord().isEmpty()) {
-      auxFields.put(RdbHeader.SLOT_RECORD, keyspace.slotRecord());
+    if (!keyspace.shardState().slotRecord().isEmpty()) {
+      auxFields.put(RdbHeader.SLOT_RECORD, keyspace.shardState().slotRecord());
+    }
+    if (!keyspace.shardState().sentKeys().isEmpty()) {
+      auxFields.put(RdbHeader.SENT_KEYS, keyspace.shardState().sentKeys());
     }
     if (point != null) {
       auxFields.putAll(RdbHistory.auxFields(position.history()));

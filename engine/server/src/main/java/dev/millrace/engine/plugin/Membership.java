@@ -1,6 +1,7 @@
 package dev.millrace.engine.plugin;
 
 import dev.millrace.engine.command.CommandHandler;
+import dev.millrace.engine.command.SentKeys;
 import dev.millrace.engine.pipeline.SlotCheck;
 import dev.millrace.engine.pubsub.MessageRoute;
 
@@ -8,6 +9,9 @@ import dev.millrace.engine.pubsub.MessageRoute;
 public interface Membership {
   /** Checks whether this node serves a command's keys. */
   SlotCheck slots();
+
+  /** The keys that MIGRATE has sent without a committed result. Call only once the server runs. */
+  SentKeys sentKeys();
 
   /** Routes Pub/Sub messages to subscribers on other nodes. */
   MessageRoute messages();

@@ -166,7 +166,7 @@ final class CommandGroups {
             core.statistics().migrateSockets()),
         new OwnClient(core.dataset(), core.commands()),
         this::awaitCommit,
-        config.cluster.enabled.value());
+        membership == null ? null : membership::sentKeys);
   }
 
   private void awaitCommit(Consumer<Boolean> then) {

@@ -42,7 +42,10 @@ public interface Host {
   /** The number of keys on the server. */
   long keys();
 
-  /** The number of keys in a slot; 0 if they belong to another master, as during a slot import. */
+  /**
+   * The number of keys in a slot; 0 if they belong to another master, as during a slot import.
+   * Includes deleted keys of which a failed MIGRATE may have left a copy.
+   */
   long keys(int slot);
 
   /**

@@ -15,7 +15,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.regex.Pattern;
@@ -34,15 +33,6 @@ final class Clients {
       Pattern.compile(
           "(MOVED|ASK|TRYAGAIN|CLUSTERDOWN|MASTERDOWN|READONLY|NOREPLICAS|LOADING|UNREACHABLE) .*");
 
-  /** What a MIGRATE whose removal has not committed may do with the copy that it has sent. */
-  enum Doubt {
-    NONE,
-    /** The copy may show once the key has been deleted. */
-    COPIED,
-    /** With REPLACE, a delayed copy may also overwrite a later value. */
-    REPLACING
-  }
-
   private static final class Key {
     final String name;
     final int slot;
@@ -50,8 +40,6 @@ final class Clients {
     /** More than one after a write whose outcome is unknown. The key is then only read. */
     final Set<String> possible = new HashSet<>(Set.of(ABSENT));
 
-    final Set<String> written = new HashSet<>();
-    Doubt doubt = Doubt.NONE;
     boolean isInUse;
 
     Key(String name, int slot) {
@@ -67,9 +55,6 @@ final class Clients {
   private final List<Future<?>> running = new ArrayList<>();
   private boolean isStopping;
   private int values;
-  int acknowledged;
-  int doubted;
-  int excused;
 
   /** Fills the slots of these hash tags. */
   Clients(Shards cluster, List<String> tags) {
@@ -139,12 +124,20 @@ final class Clients {
     }
   }
 
+  /** Deletes all keys of a slot. */
+  void delete(int slot) {
+    for (Key key : keys.values()) {
+      if (key.slot == slot) {
+        assertThat(write(key, ABSENT)).as(key.name).isTrue();
+      }
+    }
+  }
+
   private boolean write(Key key, String value) {
     return write(key, value, draw.of(cluster.nodes()));
   }
 
   private boolean write(Key key, String value, Service node) {
-    key.written.add(value);
     String[] command =
         value.equals(ABSENT)
             ? new String[] {"GETDEL", key.name}
@@ -159,7 +152,6 @@ final class Clients {
     check(key, reply);
     key.possible.clear();
     key.possible.add(value);
-    acknowledged++;
     return true;
   }
 
@@ -174,36 +166,7 @@ final class Clients {
 
   private void check(Key key, Reply reply) {
     String value = reply instanceof Reply.Text(String text) ? text : ABSENT;
-    boolean mayReturn =
-        key.doubt == Doubt.REPLACING
-            || (key.doubt == Doubt.COPIED && key.possible.contains(ABSENT));
-    if (mayReturn
-        && !value.equals(ABSENT)
-        && key.written.contains(value)
-        && key.possible.add(value)) {
-      excused++;
-    }
     assertThat(value).as("the value of %s", key.name).isIn(key.possible);
-  }
-
-  /** Called before a MIGRATE, whose copies may show before its reply arrives. */
-  Map<String, Doubt> doubt(List<String> names, Doubt doubt) {
-    Map<String, Doubt> before = new HashMap<>();
-    for (String name : names) {
-      Key key = Objects.requireNonNull(keys.get(name), name);
-      before.put(name, key.doubt);
-      key.doubt = key.doubt == Doubt.REPLACING ? key.doubt : doubt;
-    }
-    return before;
-  }
-
-  /** Takes back the result of {@link #doubt}, unless the MIGRATE may have left copies. */
-  void migrated(Map<String, Doubt> before, Reply reply) {
-    if (reply instanceof Reply.Failure(String error) && !REFUSAL.matcher(error).matches()) {
-      doubted += before.size();
-    } else {
-      before.forEach((name, doubt) -> Objects.requireNonNull(keys.get(name)).doubt = doubt);
-    }
   }
 
   /**
@@ -227,7 +190,6 @@ final class Clients {
 
   /** Requires that each node has exactly the keys of its shard. Call when no slot is open. */
   void requireNoLeftovers() {
-    keys.values().forEach(key -> key.doubt = Doubt.NONE);
     Map<Integer, Shard> owners = new HashMap<>();
     keys.values().forEach(key -> owners.computeIfAbsent(key.slot, cluster::ownerOf));
     for (Shard shard : cluster.all) {

@@ -77,6 +77,7 @@ final class Faults {
   private final List<Trigger> triggers = new ArrayList<>();
   private final List<Hold> holds = new ArrayList<>();
   private final List<Future<?>> running = new ArrayList<>();
+  private Duration restoreDelay = Duration.ZERO;
 
   /** Taps the nodes' sockets, so create it before they start. */
   Faults(Shards cluster) {
@@ -139,6 +140,11 @@ final class Faults {
     running.clear();
     holds.clear();
     cluster.register.beReliable(true);
+  }
+
+  /** Delays the keys of the next MIGRATE, but no other connection. */
+  void delayNextRestore(Duration time) {
+    restoreDelay = time;
   }
 
   /** Begins a cut that {@link #awaitEnd} waits for. */
@@ -242,6 +248,14 @@ final class Faults {
         if (hold.isBus == isBus && (hold.separates(host, peer) || hold.separates(peer, host))) {
           untilNanos = Math.max(untilNanos, hold.untilNanos);
         }
+      }
+      if (restoreDelay.isPositive()
+          && StandardCharsets.ISO_8859_1
+              .decode(bytes.duplicate())
+              .toString()
+              .contains("RESTORE-ASKING")) {
+        untilNanos += restoreDelay.toNanos();
+        restoreDelay = Duration.ZERO;
       }
       socket.lag(Duration.ofNanos(untilNanos - world.nanos()));
       if (!triggers.isEmpty()) {

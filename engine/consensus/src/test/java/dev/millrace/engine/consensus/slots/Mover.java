@@ -1,12 +1,10 @@
 package dev.millrace.engine.consensus.slots;
 
 import dev.millrace.engine.client.Reply;
-import dev.millrace.engine.consensus.slots.Clients.Doubt;
 import dev.millrace.engine.simulation.machine.Host;
 import dev.millrace.engine.simulation.machine.Service;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -17,12 +15,10 @@ final class Mover {
   private static final Duration IMPORT_PATIENCE = Duration.ofSeconds(15);
 
   private final Shards cluster;
-  private final Clients clients;
   private final Consumer<Step> onStep;
 
-  Mover(Shards cluster, Clients clients, Consumer<Step> onStep) {
+  Mover(Shards cluster, Consumer<Step> onStep) {
     this.cluster = cluster;
-    this.clients = clients;
     this.onStep = onStep;
   }
 
@@ -65,9 +61,9 @@ final class Mover {
       }
       onStep.accept(sent == 0 ? Step.MIGRATE : Step.HALF_MIGRATED);
       List<String> keys = found.stream().map(key -> ((Reply.Text) key).text()).toList();
-      Reply reply = send(keys, source, target, Doubt.COPIED);
+      Reply reply = send(keys, source, target, "");
       if (reply instanceof Reply.Failure(String error) && error.contains("BUSYKEY")) {
-        reply = send(keys, source, target, Doubt.REPLACING);
+        reply = send(keys, source, target, "REPLACE ");
       }
       if (reply instanceof Reply.Failure) {
         return false;
@@ -76,18 +72,11 @@ final class Mover {
     return true;
   }
 
-  private Reply send(List<String> keys, Shard source, Shard target, Doubt doubt) {
-    Map<String, Doubt> before = clients.doubt(keys, doubt);
+  private Reply send(List<String> keys, Shard source, Shard target, String options) {
     String command =
         "MIGRATE %s %d  0 500 %sKEYS %s"
-            .formatted(
-                target.leader().host.address(),
-                Host.PORT,
-                doubt == Doubt.REPLACING ? "REPLACE " : "",
-                String.join(" ", keys));
-    Reply reply = cluster.order(source.leader(), command);
-    clients.migrated(before, reply);
-    return reply;
+            .formatted(target.leader().host.address(), Host.PORT, options, String.join(" ", keys));
+    return cluster.order(source.leader(), command);
   }
 
   /** Imports slots. Returns whether the import has completed in time. */

@@ -6,7 +6,6 @@ import dev.millrace.engine.simulation.machine.World;
 import dev.millrace.engine.simulation.scenario.Draw;
 import java.util.List;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -21,10 +20,6 @@ class SlotMovesTest {
 
   /** Both hash to the first third of the slots. */
   private static final List<String> TAGS = List.of("b", "f");
-
-  private static int acknowledged;
-  private static int doubted;
-  private static int excused;
 
   static LongStream defaultSeeds() {
     return LongStream.range(0, DEFAULT_SEEDS);
@@ -50,13 +45,6 @@ class SlotMovesTest {
     l5_aMoveShouldLoseNoWriteAndLeaveEveryKeyReachable(seed);
   }
 
-  @AfterAll
-  static void printCounts() {
-    System.out.printf(
-        "%d acknowledged writes; %d keys of a MIGRATE that did not commit, of which %d came back%n",
-        acknowledged, doubted, excused);
-  }
-
   private static void play(World world) throws Exception {
     Draw draw = new Draw(world.random().split());
     Shards cluster =
@@ -73,7 +61,7 @@ class SlotMovesTest {
     Faults faults = new Faults(cluster);
     cluster.create(cluster.all.size() - (draw.oneIn(3) ? 1 : 0));
     Clients clients = new Clients(cluster, TAGS);
-    Mover mover = new Mover(cluster, clients, faults::reached);
+    Mover mover = new Mover(cluster, faults::reached);
     List<Integer> slots = TAGS.stream().map(clients::slotOf).toList();
     Shard first = cluster.all.getFirst();
     for (int moves = 0; moves < 2; moves++) {
@@ -82,9 +70,6 @@ class SlotMovesTest {
       Shard target = others.contains(first) && !draw.oneIn(4) ? first : draw.of(others);
       new Move(cluster, clients, faults, mover, source, target).play(slots, draw);
     }
-    acknowledged += clients.acknowledged;
-    doubted += clients.doubted;
-    excused += clients.excused;
   }
 
   private record Move(

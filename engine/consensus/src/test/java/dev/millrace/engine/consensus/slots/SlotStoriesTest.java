@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.consensus.slots.Faults.Blow;
 import dev.millrace.engine.consensus.slots.Faults.Cut;
 import dev.millrace.engine.simulation.disk.SimulatedDisk;
-import dev.millrace.engine.simulation.machine.Route;
 import dev.millrace.engine.simulation.machine.Service;
 import dev.millrace.engine.simulation.machine.World;
 import java.nio.file.Files;
@@ -15,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Chosen orders of events in a slot move, in the simulation of {@link SlotMovesTest}. */
@@ -69,14 +69,37 @@ class SlotStoriesTest {
     });
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"NONE", "KILL_LEADER", "REWRITE_AND_CRASH_ALL"})
+  void l5_aDeletedKeyShouldNotReturnFromTheCopyOfAFailedMigrate(Blow blow) {
+    play(story -> {
+      story.delayMigrate();
+      story.world.sleep(Duration.ofSeconds(21));
+      story.clients.delete(story.slot);
+      story.faults.strike(blow, story.source, OUTAGE);
+      story.settle();
+
+      assertThat(story.mover.migrate(story.slot, story.source, story.target)).isTrue();
+    });
+  }
+
+  @Test
+  void l5_aDelayedMigrateShouldNotOverwriteALaterValue() {
+    play(story -> {
+      story.delayMigrate();
+      assertThat(story.mover.migrate(story.slot, story.source, story.target)).isTrue();
+      story.clients.change(story.slot);
+      story.world.sleep(Duration.ofSeconds(21));
+    });
+  }
+
   @Test
   void aMigrateThatEndsOnAFollowerShouldSayThatItHasCopiedItsKeys() {
     play(story -> {
       story.open();
       Service leader = story.source.leader();
       story.cluster.require(leader, "CONFIG SET consensus-follower-reads yes");
-      Route toTarget = story.world.route(leader.host, story.target.leader().host);
-      toTarget.stall();
+      story.faults.delayNextRestore(Duration.ofMillis(200));
       String command = "MIGRATE " + story.target.leader().host.address() + " 6379 {b}0 0 9000";
       StringBuilder reply = new StringBuilder();
       var _ = story.world.spawn("MIGRATE", () -> reply.append(leader.call(command.split(" ", -1))));
@@ -84,8 +107,6 @@ class SlotStoriesTest {
       var _ =
           story.world.spawn(
               "takeover", () -> story.faults.strike(Blow.HAND_OVER, story.source, OUTAGE));
-      story.world.sleep(Duration.ofMillis(100));
-      toTarget.resume();
       story.world.sleep(OUTAGE);
 
       assertThat(reply).contains("copied but not deleted");
@@ -513,12 +534,21 @@ class SlotStoriesTest {
       faults = new Faults(cluster);
       cluster.create(3);
       clients = new Clients(cluster, List.of("b"));
-      mover = new Mover(cluster, clients, _ -> {});
+      mover = new Mover(cluster, _ -> {});
       slot = clients.slotOf("b");
     }
 
     void open() {
       assertThat(mover.open(slot, source, target)).isTrue();
+    }
+
+    /** Sends a MIGRATE that times out, and whose keys arrive after 20 seconds. */
+    void delayMigrate() {
+      open();
+      faults.delayNextRestore(Duration.ofSeconds(20));
+      String command =
+          "MIGRATE %s 6379  0 500 REPLACE KEYS {b}0 {b}1".formatted(target.leader().host.address());
+      assertThat(cluster.order(source.leader(), command)).asString().contains("IOERR");
     }
 
     void moveHalf() {

@@ -7,6 +7,7 @@ import dev.millrace.engine.admin.OffExecutor;
 import dev.millrace.engine.admin.clients.Waiting;
 import dev.millrace.engine.admin.migrate.MigrateConnections.Target;
 import dev.millrace.engine.admin.migrate.MigrateExchange.Outcome;
+import dev.millrace.engine.admin.migrate.MigrateExchange.Route;
 import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Clients;
@@ -17,9 +18,11 @@ import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.KeySpec;
 import dev.millrace.engine.command.KeyWaiters;
 import dev.millrace.engine.command.MigratingKeys;
+import dev.millrace.engine.command.SentKeys;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.memory.MemoryRefusedError;
+import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.snapshot.DumpPayload;
 import dev.millrace.engine.snapshot.StoredTypes;
 import java.nio.charset.StandardCharsets;
@@ -29,6 +32,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -58,9 +62,17 @@ public final class MigrateCommand implements CommandGroup {
    *
    * @param toDelete the keys to delete once the target has acknowledged them, in the order in which
    *     they are sent; empty if the COPY option was given
+   * @param tracking null unless the keys' slot is tracked
    */
   private record Running(
-      Waiting caller, KeyWaiters waiters, int database, List<byte[]> toDelete, long demotions) {}
+      Waiting caller,
+      KeyWaiters waiters,
+      int database,
+      List<byte[]> toDelete,
+      long demotions,
+      @Nullable Tracking tracking) {}
+
+  private record Tracking(SentKeys keys, int slot) {}
 
   private static final byte[] COPY = ascii("copy");
   private static final byte[] REPLACE = ascii("replace");
@@ -94,7 +106,7 @@ public final class MigrateCommand implements CommandGroup {
   private final OffExecutor network;
   private final MigrateConnections connections;
   private final Deletion deletion;
-  private final boolean clusterMode;
+  private final @Nullable Supplier<SentKeys> sentKeys;
 
   // Options of the current command.
   private boolean copies;
@@ -108,8 +120,8 @@ public final class MigrateCommand implements CommandGroup {
    *
    * @param heldBytes counts the serialized values that wait for their target
    * @param network runs the blocking network I/O
-   * @param clusterMode true in cluster mode. Keys are then sent with RESTORE-ASKING, so that the
-   *     target accepts them while it is still importing their hash slot
+   * @param sentKeys null outside cluster mode. In it, keys are sent with RESTORE-ASKING, so that
+   *     the target accepts them while it is still importing their hash slot
    */
   public MigrateCommand(
       Clients clients,
@@ -120,7 +132,7 @@ public final class MigrateCommand implements CommandGroup {
       MigrateConnections connections,
       Deletion deletion,
       Commit commit,
-      boolean clusterMode) {
+      @Nullable Supplier<SentKeys> sentKeys) {
     this.commit = commit;
     this.clients = clients;
     this.payload = payload;
@@ -129,7 +141,7 @@ public final class MigrateCommand implements CommandGroup {
     this.network = network;
     this.connections = connections;
     this.deletion = deletion;
-    this.clusterMode = clusterMode;
+    this.sentKeys = sentKeys;
   }
 
   private static byte[] ascii(String text) {
@@ -195,11 +207,21 @@ public final class MigrateCommand implements CommandGroup {
     int timeoutMillis =
         (int) Math.min(timeout <= 0 ? DEFAULT_TIMEOUT_MILLIS : timeout, Integer.MAX_VALUE);
     Target target = new Target(call.text(1), call.text(2), timeoutMillis, credentials, database);
-    MigrateExchange exchange = new MigrateExchange(connections, target, clusterMode, heldBytes);
+    MigrateExchange exchange =
+        new MigrateExchange(connections, target, sentKeys != null, heldBytes);
+    Tracking tracking = tracking(call);
     List<byte[]> sent = new ArrayList<>();
     try {
       for (int i = firstKey; i <= lastKey; i++) {
-        dump(call, i, exchange, sent);
+        if (!dump(call, i, exchange, sent) && tracking != null) {
+          deleteCopy(tracking, bytes(call, i), exchange, sent);
+        }
+      }
+      if (tracking != null && !sent.isEmpty()) {
+        boolean isRepeat =
+            sent.stream().anyMatch(key -> tracking.keys().contains(tracking.slot(), key));
+        exchange.route(isRepeat ? Route.CONFIRMED : Route.CACHED_OR_CONFIRMED);
+        tracking.keys().add(tracking.slot(), sent);
       }
     } catch (CommandError | MemoryRefusedError e) {
       exchange.close();
@@ -217,9 +239,32 @@ public final class MigrateCommand implements CommandGroup {
             call.waiters(),
             call.database().index(),
             copies ? List.of() : sent,
-            clients.demotions());
+            clients.demotions(),
+            tracking);
     long[] hashes = IntStream.rangeClosed(firstKey, lastKey).mapToLong(call::keyHash).toArray();
     clients.pauses().migratingKeys().lock(call.keyspace(), hashes);
+    sendWhenCommitted(running, exchange);
+  }
+
+  private @Nullable Tracking tracking(Call call) {
+    if (sentKeys == null || firstKey > lastKey) {
+      return null;
+    }
+    int slot = SlotHashing.slot(call.address(firstKey), call.length(firstKey));
+    return sentKeys.get().tracks(slot) ? new Tracking(sentKeys.get(), slot) : null;
+  }
+
+  /** Replaces a deleted key's copy by an expired value, which needs no further permission. */
+  private void deleteCopy(
+      Tracking tracking, byte[] key, MigrateExchange exchange, List<byte[]> sent) {
+    if (tracking.keys().contains(tracking.slot(), key)) {
+      payload.encodeInteger(0);
+      exchange.restore(key, 1, true, payload.address(), payload.length(), true);
+      sent.add(key);
+    }
+  }
+
+  private void sendWhenCommitted(Running running, MigrateExchange exchange) {
     commit.await(isCommitted -> {
       // A leader that cannot commit disconnects its clients, who may then end the move.
       if (isCommitted && clients.demotions() == running.demotions() && !running.caller().isOver()) {
@@ -236,7 +281,13 @@ public final class MigrateCommand implements CommandGroup {
     // ends, because failover relies on a paused dataset not changing.
     network.<Outcome>run(
         exchange::run,
-        (outcome, _) -> clients.pauses().whenUnpaused(() -> finish(running, outcome)));
+        (outcome, _) -> {
+          if (outcome != null && outcome.isOnlyConnected()) {
+            sendWhenCommitted(running, exchange);
+          } else {
+            clients.pauses().whenUnpaused(() -> finish(running, outcome));
+          }
+        });
   }
 
   private void readOptions(Call call) {
@@ -277,14 +328,15 @@ public final class MigrateCommand implements CommandGroup {
     return call.request().bytes(argument);
   }
 
-  private void dump(Call call, int argument, MigrateExchange exchange, List<byte[]> sent) {
+  /** Returns false if the key does not exist. */
+  private boolean dump(Call call, int argument, MigrateExchange exchange, List<byte[]> sent) {
     Database database = call.database();
     long hash = call.keyHash(argument);
     long address = call.address(argument);
     int length = call.length(argument);
     long entry = database.find(address, length, hash);
     if (entry == 0) {
-      return;
+      return false;
     }
     if (!payload.encode(entry, new StoredTypes(call.keyspace()), compresses.getAsBoolean())) {
       throw TOO_LARGE;
@@ -300,6 +352,7 @@ public final class MigrateCommand implements CommandGroup {
         payload.length(),
         replaces);
     sent.add(key);
+    return true;
   }
 
   private void finish(Running running, @Nullable Outcome outcome) {
@@ -334,9 +387,14 @@ public final class MigrateCommand implements CommandGroup {
     if (clients.demotions() != running.demotions()) {
       return DEMOTED;
     }
-    deletion.delete(
-        running.database(),
-        outcome.acknowledged().stream().mapToObj(running.toDelete()::get).toList());
+    List<byte[]> keys = outcome.acknowledged().stream().mapToObj(running.toDelete()::get).toList();
+    Runnable delete = () -> deletion.delete(running.database(), keys);
+    Tracking tracking = running.tracking();
+    if (tracking == null) {
+      delete.run();
+    } else {
+      tracking.keys().settle(tracking.slot(), keys, delete);
+    }
     return outcome.error();
   }
 }

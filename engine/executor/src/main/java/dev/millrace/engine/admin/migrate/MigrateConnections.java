@@ -53,6 +53,19 @@ public final class MigrateConnections {
     return connection != null && connection.resume() ? connection : null;
   }
 
+  /** Closes the cached connections to a target's address, whatever their other settings. */
+  void closeAllTo(Target target) {
+    for (Target other : List.copyOf(cached.keySet())) {
+      MigrateConnection connection =
+          other.host().equals(target.host()) && other.port().equals(target.port())
+              ? reuse(other)
+              : null;
+      if (connection != null) {
+        connection.close();
+      }
+    }
+  }
+
   MigrateConnection connect(Target target) throws IOException {
     int timeout = target.timeoutMillis();
     InetSocketAddress address =

@@ -40,7 +40,24 @@ final class MigrateExchange implements AutoCloseable {
    * @param error the error reply for the client, or null on success
    * @param acknowledged indexes of the keys that the target acknowledged
    */
-  record Outcome(@Nullable String error, BitSet acknowledged) {}
+  record Outcome(@Nullable String error, BitSet acknowledged) {
+    /** Nothing was sent. Call {@link #run} again once this server has confirmed that it leads. */
+    boolean isOnlyConnected() {
+      return error == null && acknowledged.isEmpty();
+    }
+  }
+
+  /**
+   * Which connection may carry the keys. A target with voters fences a delayed transfer by the age
+   * of its connection, so a leader confirms its lease between connecting and sending.
+   */
+  enum Route {
+    ANY,
+    CACHED_OR_CONFIRMED,
+    /** Only a new connection fences the earlier transfers of the same keys. */
+    CONFIRMED,
+    JUST_CONFIRMED
+  }
 
   private interface Request {
     void writeTo(MigrateConnection connection) throws IOException;
@@ -57,6 +74,7 @@ final class MigrateExchange implements AutoCloseable {
   private @Nullable String error;
   private String ioError = NOT_WRITTEN;
   private int replies;
+  private Route route = Route.ANY;
 
   /**
    * Creates an exchange that has no keys yet.
@@ -100,6 +118,10 @@ final class MigrateExchange implements AutoCloseable {
     });
   }
 
+  void route(Route allowed) {
+    route = allowed;
+  }
+
   private void write(Region value, MigrateConnection connection) throws IOException {
     RequestWriter out = connection.client().requests();
     out.beginArgument(value.bytes());
@@ -129,14 +151,24 @@ final class MigrateExchange implements AutoCloseable {
     values.clear();
   }
 
-  /** Sends all keys and reads the replies; closes the exchange. */
+  /** Sends all keys and reads the replies. Closes the exchange, unless it has only connected. */
   Outcome run() {
-    try (this) {
-      MigrateConnection cached = connections.reuse(target);
+    boolean isPaused = false;
+    try {
+      MigrateConnection cached = route == Route.CONFIRMED ? null : connections.reuse(target);
       if (cached == null || !sendOnCached(cached)) {
-        sendOnNew();
+        if (route == Route.JUST_CONFIRMED) {
+          error = ioError;
+        } else {
+          sendOnNew();
+          isPaused = route == Route.JUST_CONFIRMED;
+        }
       }
       return new Outcome(error, acknowledged);
+    } finally {
+      if (!isPaused) {
+        close();
+      }
     }
   }
 
@@ -167,10 +199,14 @@ final class MigrateExchange implements AutoCloseable {
     }
     try {
       send(connection, handshake(), new BitSet());
-      if (error == null) {
+      if (error != null) {
+        connection.close();
+      } else if (route == Route.ANY) {
         sendKeys(connection);
       } else {
-        connection.close();
+        connections.closeAllTo(target);
+        connections.cache(target, connection);
+        route = Route.JUST_CONFIRMED;
       }
     } catch (IOException e) {
       connection.close();
