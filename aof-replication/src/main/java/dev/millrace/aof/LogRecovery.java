@@ -324,6 +324,13 @@ final class LogRecovery {
   private @Nullable Manifest withoutLost(LostTail lost, @Nullable Manifest listed)
       throws IOException {
     String problem = "the end of the AOF is lost: " + lost;
+    if (!lost.missing().isEmpty() && !terms.loadIncomplete()) {
+      throw new LogDamagedException(
+          lost.missing().getFirst().fileName(),
+          lost.first().startOffset(),
+          problem + " (put them back; the repair discards their writes),",
+          "millrace aof truncate " + store.directory() + " " + lost.first().startOffset());
+    }
     requireLoadTruncated(lost.first(), lost.first().startOffset(), problem);
     for (SegmentName name : lost.empty()) {
       store.delete(name.fileName());

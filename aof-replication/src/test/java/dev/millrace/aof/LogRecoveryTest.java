@@ -281,6 +281,26 @@ class LogRecoveryTest {
   }
 
   @Test
+  void aMasterShouldStartWithoutItsLastSegmentOnlyAfterATruncation() throws IOException {
+    RecoveryOptions asMaster = new RecoveryOptions(true, true, false);
+    LogFixture fixture = LogFixture.threeSegments(stream);
+    fixture.writer.finish(0);
+    long start = fixture.log.segments().get(2).range().start();
+    MemoryStore store = fixture.store.copy();
+    store.delete(fixture.lastSegment());
+    assertThatThrownBy(() -> reopen(store, fixture.ledger.reopened().source(), asMaster))
+        .isInstanceOf(LogDamagedException.class)
+        .hasMessageContaining("millrace aof truncate /memory " + start);
+
+    MemoryLedger ledger = fixture.ledger.reopened();
+    LogTruncation.truncate(
+        LogFixture.OPTIONS, store, ledger.source(), new RespScanner(), () -> 0, start);
+
+    SegmentedLog log = reopen(store, ledger.reopened().source(), asMaster);
+    assertThat(LogFixture.replayed(log, 0)).isEqualTo(stream.bytes(0, start));
+  }
+
+  @Test
   void shouldLoadEarlierSegmentsWhenTheLastOneIsEmptyOrZeroed() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);

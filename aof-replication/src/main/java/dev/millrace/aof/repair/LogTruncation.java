@@ -66,6 +66,14 @@ public final class LogTruncation {
     if (base != null && base.offset() > offset) {
       throw new IllegalArgumentException("the base is after offset " + offset + ": " + base);
     }
+    SegmentName lost = new SegmentName(offset);
+    if (manifest != null
+        && !files.allSegments().contains(lost)
+        && manifest.segments().stream().anyMatch(entry -> entry.segment().equals(lost))) {
+      // The AOF is to end where a missing segment began.
+      store.create(lost.fileName()).close();
+      files = LogFiles.list(store);
+    }
     SegmentName last = null;
     List<SegmentName> later = new ArrayList<>();
     for (SegmentName name : files.allSegments()) {

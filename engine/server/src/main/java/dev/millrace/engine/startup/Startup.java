@@ -30,6 +30,7 @@ import dev.millrace.engine.recovery.LoadProgress;
 import dev.millrace.engine.recovery.RdbAux;
 import dev.millrace.engine.recovery.RdbHistory;
 import dev.millrace.engine.recovery.RedisLog;
+import dev.millrace.engine.recovery.UnitScanner;
 import dev.millrace.engine.snapshot.Archive;
 import dev.millrace.engine.snapshot.KeyspaceLoader;
 import java.io.IOException;
@@ -143,7 +144,7 @@ public record Startup(
     }
     try {
       LastWriteTime lastWrite = LastWriteTime.in(config.persistence.logDirectory());
-      SegmentedLog log = AofSettings.open(environment, config);
+      SegmentedLog log = openLog(environment, config);
       lastWrite.recordIn(log);
       Recovery found = log.recovery();
       return new Startup(
@@ -158,6 +159,16 @@ public record Startup(
       LOG.info("a redis-server has appended to the Millrace AOF in {}", e.file());
       return ofRedisLog(environment, RedisLog.fromManifest(config));
     }
+  }
+
+  private static SegmentedLog openLog(Environment environment, Config config) throws IOException {
+    return SegmentedLog.open(
+        AofSettings.options(environment, config.persistence),
+        StartTerms.of(config),
+        config.persistence.logDirectory(),
+        new UnitScanner(),
+        environment::currentTimeMillis,
+        environment.newRandom());
   }
 
   private static Startup empty(Environment environment) {

@@ -167,6 +167,32 @@ class StartChoiceTest {
 
   @Test
   @Simulated
+  void withoutItsLastSegmentAMasterShouldRefuseToStartAndAReplicaShouldResume() {
+    SimulatedServer master = start("SET k old");
+    SimulatedServer replica = SimulatedServer.start();
+    replica.follow(master);
+    run(master, "SET k new");
+    replica.awaitOffset(master);
+
+    stopAndLoseLastSegment(replica);
+    replica.restart(master.replicaOf());
+    replica.awaitLink();
+    replica.awaitEqual(master);
+
+    stopAndLoseLastSegment(master);
+    assertThat(master.refusedRestart()).contains("millrace aof truncate");
+  }
+
+  private static void stopAndLoseLastSegment(SimulatedServer server) {
+    server.stop();
+    String aof = server.logDirectory().toString();
+    String last = server.disk.list(aof).lastKey();
+    assertThat(last).startsWith("stream-");
+    server.disk.remove(aof, last);
+  }
+
+  @Test
+  @Simulated
   void aStockAofBesideADumpShouldNeedAChoice() throws IOException {
     SimulatedServer server = SimulatedServer.start();
     server.stop();
