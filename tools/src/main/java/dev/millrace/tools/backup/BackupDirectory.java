@@ -1,6 +1,7 @@
 package dev.millrace.tools.backup;
 
 import dev.millrace.aof.BackupIndex;
+import dev.millrace.aof.files.BackupMark;
 import dev.millrace.aof.files.DirectoryLock;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.FileSegmentStore;
@@ -51,7 +52,7 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
 
   /**
    * Returns the AOF directory that the backup currently writes to. It has the default name of an
-   * AOF directory, so a server can start directly from the backup.
+   * AOF directory, so a server can start from a copy of the backup.
    */
   private Path current() {
     return data.resolve(CURRENT);
@@ -63,6 +64,12 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
     lock = lock(current());
     partial.restore();
     correctManifest();
+    try {
+      BackupMark.set(data);
+    } catch (IOException e) {
+      // On a full disk, the backup must still be able to prune.
+      report.accept("cannot mark the directory as a backup: " + FileErrors.of(e));
+    }
   }
 
   /**

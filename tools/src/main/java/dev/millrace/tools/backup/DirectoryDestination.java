@@ -2,6 +2,7 @@ package dev.millrace.tools.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.millrace.aof.files.BackupMark;
 import dev.millrace.aof.files.DirectoryLock;
 import dev.millrace.tools.aof.BackupOwner;
 import dev.millrace.tools.aof.Branch;
@@ -24,6 +25,7 @@ final class DirectoryDestination implements Destination {
           Branch.DIRECTORY,
           DirectoryLocation.UNFINISHED,
           BackupOwner.FILE,
+          BackupMark.FILE,
           ShardList.FILE,
           ShardList.REPLACED,
           SlotHistory.FILE,
@@ -40,7 +42,8 @@ final class DirectoryDestination implements Destination {
     if (Files.isDirectory(path) && new DirectoryLocation(path).isBranch()) {
       throw new IOException(
           path
-              + " holds the files of an AOF or a backup. To continue a backup, name the directory above it");
+              + " holds the files of an AOF or a backup. To continue a backup, name the directory"
+              + " above it");
     }
     if (!DirectoryOwner.isRootsAlone(path)) {
       DirectoryOwner.becomeForAof(

@@ -1,10 +1,12 @@
 package dev.millrace.tools.aof;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.millrace.tools.CommandLineRun;
 import dev.millrace.tools.LiveServer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -53,9 +55,27 @@ class BackupCommandTest {
       assertThat(server.client().info("stats")).contains("sync_full:1", "sync_partial_ok:1");
       expected = digest(server);
     }
-    try (LiveServer restored = new LiveServer(backup, "--enable-debug-command", "yes")) {
+    try (LiveServer restored = new LiveServer(copyOfBackup(), "--enable-debug-command", "yes")) {
       assertThat(digest(restored)).isEqualTo(expected);
     }
+  }
+
+  private Path copyOfBackup() throws Exception {
+    Path copy = Files.createDirectory(data.resolve("copy"));
+    Process cp = new ProcessBuilder("cp", "-a", backup + "/.", copy.toString()).start();
+    assertThat(cp.waitFor()).isZero();
+    return copy;
+  }
+
+  @Test
+  void aServerShouldRefuseToStartInTheBackupItself() throws Exception {
+    try (LiveServer server = new LiveServer(data)) {
+      write(server.client(), 0, 10);
+      backUp(server);
+    }
+
+    assertThatThrownBy(() -> new LiveServer(backup).close()).hasStackTraceContaining("is a backup");
+    assertThat(backup.resolve("appendonlydir/ledger")).doesNotExist();
   }
 
   @Test
@@ -73,7 +93,7 @@ class BackupCommandTest {
     assertThat(backup.toFile().list())
         .anyMatch(name -> name.matches("appendonlydir-up-to-\\d+"))
         .contains("appendonlydir");
-    try (LiveServer restored = new LiveServer(backup)) {
+    try (LiveServer restored = new LiveServer(copyOfBackup())) {
       assertThat(restored.client().get("other")).isEqualTo("1");
     }
   }

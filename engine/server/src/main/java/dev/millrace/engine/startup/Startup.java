@@ -4,6 +4,7 @@ import dev.millrace.aof.BaseDraft;
 import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.Recovery;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.files.BackupMark;
 import dev.millrace.aof.files.DirectoryLock;
 import dev.millrace.aof.integrity.AnnotatedLogException;
 import dev.millrace.aof.resync.ResyncEntry;
@@ -117,6 +118,7 @@ public record Startup(
 
   private static Startup inspect(Environment environment, Config config, LogDirectories directories)
       throws IOException {
+    refuseBackup(config);
     LeftoverFiles.delete(config);
     if (!config.mode().hasDataset()) {
       return empty(environment);
@@ -158,6 +160,19 @@ public record Startup(
     } catch (AnnotatedLogException e) {
       LOG.info("a redis-server has appended to the Millrace AOF in {}", e.file());
       return ofRedisLog(environment, RedisLog.fromManifest(config));
+    }
+  }
+
+  private static void refuseBackup(Config config) throws IOException {
+    Path log = config.persistence.logDirectory();
+    Path directory =
+        (Files.isSymbolicLink(log) && Files.exists(log) ? log.toRealPath() : log)
+            .resolveSibling("");
+    if (BackupMark.isIn(directory)) {
+      throw new IOException(
+          directory
+              + " is a backup, which a server would change. Start in a copy of it, or in a"
+              + " directory that millrace restore has written");
     }
   }
 
