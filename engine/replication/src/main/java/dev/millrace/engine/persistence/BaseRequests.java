@@ -316,7 +316,7 @@ public final class BaseRequests implements Slice {
     } else if (mayRetry && has(Cause.PROMOTION)) {
       creator.renew("of a promotion", this::promotionEnded);
     } else if (mayRetry && has(Cause.APPENDONLY)) {
-      creator.start(Purpose.RESTART, "appendonly was turned on", this::ended);
+      creator.start(Purpose.RESTART, "appendonly was turned on", this::turnedOn);
     } else if (mayRetry && has(Cause.PLACE)) {
       creator.start(Purpose.REPLICAS, "the settings give it another place", this::ended);
     } else if (mayRetry && mayRenewFailed()) {
@@ -330,6 +330,13 @@ public final class BaseRequests implements Slice {
    */
   private boolean mayRenewFailed() {
     return lifeCycle.state() == LogState.FAILED && dataset.position.isAtEnd();
+  }
+
+  private void turnedOn(boolean isCreated) {
+    if (!isCreated) {
+      bases.failedToBegin();
+    }
+    ended(isCreated);
   }
 
   private void promotionEnded(Result result) {

@@ -157,6 +157,11 @@ public final class Bases {
     return failuresInARow;
   }
 
+  /** Counts a base that could not begin, because its AOF could not be created. */
+  void failedToBegin() {
+    failuresInARow++;
+  }
+
   /** How long the last base snapshot took, or -1. */
   public long lastDurationMillis() {
     return lastDurationMillis;

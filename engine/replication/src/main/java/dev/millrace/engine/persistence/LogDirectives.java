@@ -11,6 +11,8 @@ import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.ShutdownProgress;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.ReplyGate;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -110,6 +112,11 @@ final class LogDirectives {
     }
     if (shutdown.stage() == ShutdownProgress.Stage.EXITING) {
       throw new ConfigException("the server is shutting down");
+    }
+    Path target =
+        Files.exists(settings.logDirectory()) ? settings.logDirectory() : settings.directory();
+    if (!lifeCycle.isForRestart() && !Files.isWritable(target)) {
+      throw new ConfigException("Unable to turn on AOF: " + target + " is not writable");
     }
     try {
       storage.directories().lock(settings.logDirectory(), Duration.ZERO);

@@ -1,11 +1,14 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.directory.LogFiles;
+import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.backlog.Environment;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -15,6 +18,10 @@ import org.slf4j.LoggerFactory;
  * The AOF that {@code CONFIG SET appendonly yes} finds in its directory. It may be the only copy of
  * the data, so it waits under a fixed name until the new AOF has a base.
  *
+ * <p>A directory that is a symbolic link or a mount point stays in place, so that the new AOF is on
+ * the same volume. Its files move into a subdirectory instead, by way of ‹name›.moving. After a
+ * crash, what is in that one is moved back.
+ *
  * <p>Threads: any that may do I/O.
  */
 public final class PreviousLog {
@@ -22,31 +29,64 @@ public final class PreviousLog {
 
   private final Environment environment;
   private final Path directory;
+  private final boolean isFixed;
+
+  /** Earlier AOFs are named by a suffix to this path. */
+  private final Path stem;
+
   private final Path previous;
+  private final Path moving;
   private final String logName;
 
   public PreviousLog(Environment environment, Path directory, String logName) {
     this.environment = environment;
     this.directory = directory;
     this.logName = logName;
-    previous = directory.resolveSibling(directory.getFileName() + ".previous");
+    isFixed =
+        Files.isDirectory(directory)
+            && (Files.isSymbolicLink(directory) || isMountPoint(directory));
+    stem = isFixed ? directory.resolve(String.valueOf(directory.getFileName())) : directory;
+    previous = stem.resolveSibling(stem.getFileName() + ".previous");
+    moving = stem.resolveSibling(stem.getFileName() + ".moving");
+  }
+
+  private static boolean isMountPoint(Path directory) {
+    try {
+      return !Files.getAttribute(directory, "unix:dev")
+          .equals(Files.getAttribute(directory.resolveSibling(""), "unix:dev"));
+    } catch (IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
+      return false;
+    }
   }
 
   /** Makes way for a new AOF. */
   void setAside() throws IOException {
-    retire();
-    if (Files.exists(previous)) {
+    if (waiting() != null) {
       deleteUnfinished();
-    } else if (Files.exists(directory)) {
-      Files.move(directory, previous);
+    } else if (isOccupied()) {
+      moveOut(previous);
       LOG.info("Keeping the previous AOF in {} until the new one has a base", previous);
     }
+  }
+
+  /** At a start, renames the AOF that is {@link #waiting} or in place. Returns its new path. */
+  public Path renameUnloaded() throws IOException {
+    Path renamed;
+    if (waiting() != null) {
+      deleteUnfinished();
+      renamed = Files.move(previous, OldLogs.renamedPath(environment, stem, OldLogs.OLD_SUFFIX));
+    } else {
+      renamed = OldLogs.renamedPath(environment, stem, OldLogs.OLD_SUFFIX);
+      moveOut(renamed);
+    }
+    FileSegmentStore.syncDirectory(renamed.resolveSibling(""));
+    return renamed;
   }
 
   /** Renames it for good, if the new AOF has a base. */
   void retire() throws IOException {
     if (Files.exists(previous) && hasBase()) {
-      OldLogs.rename(environment, previous, directory, logName);
+      OldLogs.rename(environment, previous, stem, logName);
     }
   }
 
@@ -63,8 +103,9 @@ public final class PreviousLog {
     }
   }
 
-  /** At a start, returns where it is if the new AOF has no base; otherwise null. */
+  /** Returns where it is if the new AOF has no base; otherwise null. */
   public @Nullable Path waiting() throws IOException {
+    moveBack();
     retire();
     return Files.exists(previous) ? previous : null;
   }
@@ -75,7 +116,8 @@ public final class PreviousLog {
       return;
     }
     deleteUnfinished();
-    Files.move(previous, directory);
+    Files.move(previous, isFixed ? moving : directory);
+    moveBack();
     LOG.warn(
         "The server ended before the first rewrite after CONFIG SET appendonly yes had finished."
             + " The previous AOF is back in {}",
@@ -83,11 +125,58 @@ public final class PreviousLog {
   }
 
   /** Removes the new AOF, which has no base. */
-  public void deleteUnfinished() throws IOException {
-    if (Files.exists(directory.resolve(LogFiles.REPLICAS_ONLY))) {
-      OldLogs.delete(directory);
-    } else {
+  private void deleteUnfinished() throws IOException {
+    Path marker = directory.resolve(LogFiles.REPLICAS_ONLY);
+    if (Files.exists(marker)) {
+      for (Path entry : entries(directory)) {
+        if (!entry.equals(marker)) {
+          OldLogs.delete(entry);
+        }
+      }
+      OldLogs.delete(isFixed ? marker : directory);
+    } else if (!isFixed) {
       OldLogs.renameExisting(environment, directory, logName);
+    } else if (isOccupied()) {
+      moveOut(OldLogs.renamedPath(environment, stem, OldLogs.OLD_SUFFIX));
+    }
+  }
+
+  private boolean isOccupied() throws IOException {
+    return isFixed ? !entries(directory).isEmpty() : Files.exists(directory);
+  }
+
+  private void moveOut(Path target) throws IOException {
+    if (isFixed) {
+      Files.createDirectory(moving);
+      moveEntries(directory, moving);
+      Files.move(moving, target);
+      FileSegmentStore.syncDirectory(directory);
+    } else {
+      Files.move(directory, target);
+    }
+  }
+
+  private void moveBack() throws IOException {
+    if (isFixed && Files.exists(moving)) {
+      moveEntries(moving, directory);
+      Files.delete(moving);
+      FileSegmentStore.syncDirectory(directory);
+    }
+  }
+
+  private void moveEntries(Path from, Path to) throws IOException {
+    for (Path entry : entries(from)) {
+      Files.move(entry, to.resolve(String.valueOf(entry.getFileName())));
+    }
+    FileSegmentStore.syncDirectory(to);
+  }
+
+  /** What is in a directory, apart from earlier AOFs and the file system's own. */
+  private List<Path> entries(Path in) throws IOException {
+    String others =
+        Pattern.quote(stem.getFileName() + ".") + "(previous|moving|(old|redis)-.*)|lost\\+found";
+    try (Stream<Path> files = Files.list(in)) {
+      return files.filter(file -> !String.valueOf(file.getFileName()).matches(others)).toList();
     }
   }
 }

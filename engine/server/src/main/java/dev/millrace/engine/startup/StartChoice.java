@@ -18,7 +18,6 @@ import dev.millrace.engine.startup.StartRule.Setting;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,12 +54,10 @@ final class StartChoice {
       previous.restore();
       return;
     }
-    if (waiting != null) {
-      previous.deleteUnfinished();
-    }
     Path renamed =
-        OldLogs.renamedPath(environment, single == null ? directory : single, OldLogs.OLD_SUFFIX);
-    Files.move(location, renamed, StandardCopyOption.ATOMIC_MOVE);
+        single == null
+            ? previous.renameUnloaded()
+            : Files.move(single, OldLogs.renamedPath(environment, single, OldLogs.OLD_SUFFIX));
     FileSegmentStore.syncDirectory(settings.directory());
     LOG.warn(
         "loading {} because it is newer than the existing AOF. The AOF was renamed to {},"
@@ -81,6 +78,9 @@ final class StartChoice {
       return;
     }
     try {
+      if (previous.waiting() != null) {
+        return;
+      }
       FoundAof found = new FoundAof(config, directory, false);
       if (choose(found) == Choice.DUMP && found.kind() == Aof.CURRENT) {
         AbandonedMark.trySet(directory);

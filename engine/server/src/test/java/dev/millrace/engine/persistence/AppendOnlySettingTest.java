@@ -8,7 +8,9 @@ import dev.millrace.engine.testing.RawReplica;
 import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.RespClient;
 import java.io.File;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import org.junit.jupiter.api.Tag;
@@ -38,6 +40,46 @@ class AppendOnlySettingTest {
       assertThat(client.text("BGREWRITEAOF")).startsWith("Background append only file rewriting s");
       awaitRewritten(server, 2);
       assertThat(server.infoField("persistence", "aof_last_bgrewrite_status")).isEqualTo("ok");
+    }
+  }
+
+  @Test
+  void aNewAofShouldStayBehindASymbolicLink(@TempDir Path disk) throws IOException {
+    Path link = Files.createSymbolicLink(directory.resolve("appendonlydir"), disk);
+    try (InProcessServer server = start("yes")) {
+      server.client().text("SET", "old", "1");
+      server.client().text("SAVE");
+    }
+    try (InProcessServer server = start("no")) {
+      server.client().text("CONFIG", "SET", "appendonly", "yes");
+      awaitRewritten(server, 1);
+      server.client().text("SET", "new", "2");
+      await().until(() -> !Files.exists(disk.resolve("appendonlydir.previous")));
+    }
+    assertThat(link).isSymbolicLink();
+    assertThat(disk).isDirectoryContaining("glob:**/appendonlydir.old-*");
+
+    // What a crash in the middle of the move leaves.
+    Path moving = Files.createDirectory(disk.resolve("appendonlydir.moving"));
+    Files.move(disk.resolve("appendonly.aof.manifest"), moving.resolve("appendonly.aof.manifest"));
+    try (InProcessServer server = start("yes")) {
+      assertThat(server.client().call("EXISTS", "old", "new")).isEqualTo(2L);
+    }
+    assertThat(moving).doesNotExist();
+  }
+
+  @Test
+  void anAofThatCannotBeCreatedShouldCountAsAFailedRewrite() throws IOException {
+    try (InProcessServer server = start("no")) {
+      Path dangling =
+          Files.createSymbolicLink(directory.resolve("appendonlydir"), directory.resolve("none"));
+      server.client().text("CONFIG", "SET", "appendonly", "yes");
+      await()
+          .until(() -> server.infoField("persistence", "aof_last_bgrewrite_status").equals("err"));
+
+      Files.delete(dangling);
+      await()
+          .until(() -> server.infoField("persistence", "aof_last_bgrewrite_status").equals("ok"));
     }
   }
 

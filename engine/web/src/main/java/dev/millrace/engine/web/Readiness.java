@@ -72,12 +72,22 @@ final class Readiness {
         .filter(UNREADY_FIELDS::containsKey)
         .findFirst()
         .map(field -> UNREADY_FIELDS.get(field) + " (" + field + ").")
+        .or(() -> missingAof(info))
         .or(() -> clusterFault(cluster))
         .or(() -> probes.stream().map(commands::refusal).filter(Objects::nonNull).findFirst())
         .or(() -> checkReplica(purpose))
         .or(() -> checkClusterReplica(cluster))
         .or(() -> purpose == Purpose.MEMBERSHIP ? checkMember(info) : Optional.empty())
         .or(() -> delay(purpose, info));
+  }
+
+  /** A failed rewrite matters here only if it was to be the AOF's first. */
+  private Optional<String> missingAof(InfoReply info) {
+    return info.text("aof_last_bgrewrite_status").equals("err")
+            && server.config().persistence.appendonly.value()
+            && server.replication().durableOffset() < 0
+        ? Optional.of("The AOF could not be turned on; see the server log.")
+        : Optional.empty();
   }
 
   /**
