@@ -175,17 +175,17 @@ final class ClusterQueries {
     }
   }
 
-  /** Whether a replica has completed a sync and has not failed. */
+  /** Whether a replica has completed a sync, and is neither hidden nor failed. */
   private boolean isAvailable(Node replica) {
     return !replica.hasFailed() && offset(replica) != 0;
   }
 
   private long offset(Node node) {
-    if (!node.is(NodeFlag.MYSELF)) {
-      return node.offset();
-    }
     // Offset 0 keeps clients from sending reads to a replica.
-    return node.isReplica() && isLoading.getAsBoolean() ? 0 : host.offset();
+    if (!node.is(NodeFlag.MYSELF)) {
+      return node.isHidden() ? 0 : node.offset();
+    }
+    return node.isReplica() && (isLoading.getAsBoolean() || host.isHidden()) ? 0 : host.offset();
   }
 
   private void endpoint(Call call, Node node) {

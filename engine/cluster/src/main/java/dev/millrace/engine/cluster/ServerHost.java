@@ -91,6 +91,11 @@ final class ServerHost implements Host {
   }
 
   @Override
+  public boolean isHidden() {
+    return server().role().isHidden();
+  }
+
+  @Override
   public boolean isLinkUp() {
     return server().role().isLinkUp();
   }

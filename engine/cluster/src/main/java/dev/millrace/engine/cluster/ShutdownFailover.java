@@ -66,6 +66,7 @@ record ShutdownFailover(Cluster cluster, PluginContext server) {
   private Optional<ReplicaOf> successor() {
     return cluster.nodes().self().replicas().stream()
         .filter(replica -> !replica.isFailing() && !replica.is(NodeFlag.NO_FAILOVER))
+        .filter(replica -> !replica.isHidden())
         .max(Comparator.comparingLong(Node::offset))
         .map(replica -> new Directives(server.config()).replicationAddress(replica.address()));
   }

@@ -283,6 +283,25 @@ class EmptiedMasterTest {
         });
   }
 
+  @Test
+  void noNodeOffersADelayedReplicaToClients() {
+    play(
+        3,
+        3,
+        shard -> {
+          String address = shard.replica.host.address();
+          for (int delay : List.of(3600, 0)) {
+            shard.order(shard.replica, "CONFIG SET repl-apply-delay " + delay);
+            shard.sleep(5);
+            for (Service node : shard.nodes) {
+              assertThat(node.call("CLUSTER", "SLOTS").toString().contains(address))
+                  .as("%s offers a replica with a delay of %d s", node, delay)
+                  .isEqualTo(delay == 0);
+            }
+          }
+        });
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aReplicaThatIsLoadingShowsItsRoleEvenIfItLacksItsMastersAddress(boolean lacksAddress) {

@@ -88,11 +88,12 @@ final class MasterFacts {
     // Report priority 0 if this replica must not be promoted. Both Millrace and Redis Sentinels
     // skip replicas with that priority.
     boolean isFit =
-        PromotionRule.consents(
-            role.facts(), PromotionRequest.ofAnyAge(Mechanism.SENTINEL, Kind.AUTOMATIC));
+        !role.isDelayed()
+            && PromotionRule.consents(
+                role.facts(), PromotionRequest.ofAnyAge(Mechanism.SENTINEL, Kind.AUTOMATIC));
     out.field("slave_priority", isFit ? settings.replicaPriority.value() : 0);
     out.field("slave_read_only", settings.replicaReadOnly.value() ? 1 : 0);
-    out.field("replica_announced", settings.replicaAnnounced.value() ? 1 : 0);
+    out.field("replica_announced", settings.replicaAnnounced.value() && !role.isHidden() ? 1 : 0);
     DelayedApply delayed = delay.delayedApply();
     if (delayed != null) {
       out.field("repl_apply_delay", settings.replApplyDelay.value());

@@ -191,6 +191,16 @@ final class ReplicaRole implements Role {
   }
 
   @Override
+  public boolean isHidden() {
+    return isReplica() && (isStuck() || isDelayed());
+  }
+
+  /** True from the setting of a delay until the writes that it held back have been applied. */
+  boolean isDelayed() {
+    return settings.replApplyDelay.value() > 0 || position.isDelayed();
+  }
+
+  @Override
   public boolean isComplete() {
     return condition.isComplete();
   }

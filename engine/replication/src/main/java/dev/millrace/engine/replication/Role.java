@@ -72,6 +72,12 @@ public interface Role {
    */
   boolean isStuck();
 
+  /**
+   * Whether this replica is delayed or stuck. Its data is old and will not catch up, so Sentinel
+   * and Cluster must not offer it to clients.
+   */
+  boolean isHidden();
+
   /** Whether the dataset contains every write up to its offset. */
   boolean isComplete();
 

@@ -156,6 +156,21 @@ class DelayedReplicaTest {
 
   @Test
   @Simulated
+  void sentinelsNeitherAnnounceNorPromoteADelayedReplica() {
+    SimulatedServer master = SimulatedServer.start();
+    SimulatedServer replica = SimulatedServer.start("repl-apply-delay " + LONG);
+    replica.follow(master);
+    assertThat(replica.info("replication"))
+        .containsEntry("replica_announced", "0")
+        .containsEntry("slave_priority", "0");
+
+    replica.client().text("CONFIG", "SET", "repl-apply-delay", 0);
+    eventually(() -> replica.infoNumber("replication", "replica_announced") == 1);
+    eventually(() -> replica.infoNumber("replication", "slave_priority") == 100);
+  }
+
+  @Test
+  @Simulated
   void shouldPauseAtTheStopTimeUntilResumed() {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica = SimulatedServer.start("repl-apply-delay " + LONG);

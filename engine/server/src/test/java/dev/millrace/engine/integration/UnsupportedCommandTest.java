@@ -71,7 +71,9 @@ class UnsupportedCommandTest {
   private static void replicateUntilStuck(SimulatedServer replica, ScriptedMaster master) {
     replica.beginToFollow(master.address());
     eventually(() -> replica.info("replication").containsKey("repl_stuck"));
-    assertThat(replica.info("replication")).containsEntry("slave_priority", "0");
+    assertThat(replica.info("replication"))
+        .containsEntry("slave_priority", "0")
+        .containsEntry("replica_announced", "0");
     eventually(() -> replica.infoField("replication", "master_link_status").equals("down"));
   }
 
@@ -233,6 +235,7 @@ class UnsupportedCommandTest {
       assertThat(master.syncRequests().getLast()).isEqualTo("PSYNC ? -1");
       assertThat(replica.info("replication"))
           .doesNotContainKey("repl_stuck")
+          .containsEntry("replica_announced", "1")
           .containsEntry("slave_priority", "100");
     }
   }

@@ -15,6 +15,9 @@ public interface Host {
   /** What the server knows about its own fitness for a promotion. */
   ReplicaFacts facts();
 
+  /** Whether this replica must not be offered to clients, because it is delayed or stuck. */
+  boolean isHidden();
+
   /** Whether this replica is connected to its current master and applies its stream. */
   boolean isLinkUp();
 

@@ -62,6 +62,7 @@ public final class Node {
   long displacedMillis;
 
   long offset;
+  boolean isHidden;
 
   /**
    * True if the node is recorded as a master with slots, but described itself as a replica in its
@@ -250,6 +251,11 @@ public final class Node {
   /** The last replication offset that the node reported. */
   public long offset() {
     return offset;
+  }
+
+  /** Whether the node has reported that it is a delayed or stuck replica. */
+  public boolean isHidden() {
+    return isHidden;
   }
 
   public long pingSentMillis() {

@@ -145,6 +145,7 @@ final class PacketHandler {
       durable.saveBeforeSending();
     }
     from.offset = header.offset();
+    from.isHidden = header.hidden();
     if (header.paused() && known.self().master() == from) {
       boolean isPong = link == from.outbound() && packet.type() == PacketType.PONG;
       handlers.handover.onMasterPaused(header.offset(), isPong ? from.pingSentMillis : 0);

@@ -222,7 +222,8 @@ final class Sender {
     // the heap between two ticks (law L7).
     if (link.unsentBytes() > settings.queuedBytesMax()) {
       LOG.warn(
-          "Freeing the cluster bus link to {}: {} bytes are unsent, so its queued messages are dropped",
+          "Freeing the cluster bus link to {}: {} bytes are unsent, so its queued messages are"
+              + " dropped",
           link.node(),
           link.unsentBytes());
       traffic.linkOverLimit();
@@ -258,7 +259,8 @@ final class Sender {
             own.slots(),
             isOk,
             isPaused,
-            forced);
+            forced,
+            host.isHidden());
     return PacketCodec.encode(new Packet(type, header, body));
   }
 }

@@ -17,6 +17,7 @@ import java.util.Set;
  * @param ok whether its cluster state is ok
  * @param paused whether it has paused writes for a manual failover
  * @param forced whether it requests votes although its master is up
+ * @param hidden whether it is a replica that must not be offered to clients
  */
 public record Header(
     String sender,
@@ -29,4 +30,33 @@ public record Header(
     BitSet slots,
     boolean ok,
     boolean paused,
-    boolean forced) {}
+    boolean forced,
+    boolean hidden) {
+  /** The header of a node that clients may use. */
+  public Header(
+      String sender,
+      String master,
+      Set<NodeFlag> flags,
+      Address address,
+      long currentEpoch,
+      long configEpoch,
+      long offset,
+      BitSet slots,
+      boolean ok,
+      boolean paused,
+      boolean forced) {
+    this(
+        sender,
+        master,
+        flags,
+        address,
+        currentEpoch,
+        configEpoch,
+        offset,
+        slots,
+        ok,
+        paused,
+        forced,
+        false);
+  }
+}

@@ -17,9 +17,11 @@ import org.jspecify.annotations.Nullable;
  *    12 short type     14 short gossip count
  *    16 long current epoch   24 long config epoch   32 long replication offset
  *    40 sender's ID [40]     80 slots [2048]: slot s is bit s & 7 of byte s >> 3
- *  2128 master's ID [40]   2168 IP [46]        2214 short extensions   2216 unused [30]
+ *  2128 master's ID [40]   2168 IP [46]        2214 short extensions   2216 unused [22]
+ *  2238 long offset of a hidden replica (Millrace only)
  *  2246 short other port   2248 short bus port 2250 short flags        2252 byte 0 ok, 1 fail
  *  2253 message flags [3]: 1 writes are paused, 2 vote though the master is up, 4 extensions follow
+ *  2255 the last byte of those (Millrace only): 128 the sender is a hidden replica
  *  2256 the body
  *
  *  PING, PONG, MEET:   gossip entries, then extensions
@@ -48,6 +50,12 @@ public final class PacketCodec {
   private static final int PAUSED = 1;
   private static final int FORCED = 2;
   private static final int EXTENDED = 4;
+
+  // Every server leaves a replica with offset 0 out of CLUSTER SLOTS. Failovers and slot moves need
+  // the true offset, so a hidden replica sends that in bytes that other servers ignore.
+  private static final int HIDDEN = 128;
+  private static final int HIDDEN_AT = 2255;
+  private static final int HIDDEN_OFFSET_AT = 2238;
 
   private static final int LENGTH_AT = 4;
   private static final int VERSION_AT = 8;
@@ -121,7 +129,8 @@ public final class PacketCodec {
     out.putShort((short) VERSION).putShort((short) header.address().port());
     out.putShort((short) packet.type().number());
     out.putShort((short) (nodes == null ? 0 : nodes.gossip().size()));
-    out.putLong(header.currentEpoch()).putLong(header.configEpoch()).putLong(header.offset());
+    out.putLong(header.currentEpoch()).putLong(header.configEpoch());
+    out.putLong(header.hidden() ? 0 : header.offset());
     putText(out, header.sender(), NodeText.ID_LENGTH);
     putSlots(out, header.slots());
     putText(out, header.master(), NodeText.ID_LENGTH);
@@ -134,6 +143,9 @@ public final class PacketCodec {
     int messageFlags =
         (header.paused() ? PAUSED : 0) | (header.forced() ? FORCED : 0) | (extended ? EXTENDED : 0);
     out.put((byte) messageFlags).position(HEADER_BYTES);
+    if (header.hidden()) {
+      out.put(HIDDEN_AT, (byte) HIDDEN).putLong(HIDDEN_OFFSET_AT, header.offset());
+    }
   }
 
   private static void putNodes(ByteBuffer out, Body.Nodes nodes) {
@@ -194,6 +206,7 @@ public final class PacketCodec {
     int flags = in.getShort();
     boolean ok = in.get() == 0;
     int messageFlags = in.get();
+    boolean hidden = offset == 0 && (in.get(HIDDEN_AT) & HIDDEN) != 0;
     return new Header(
         sender,
         master,
@@ -201,11 +214,12 @@ public final class PacketCodec {
         new Address(ip, port, otherPort, busPort),
         currentEpoch,
         configEpoch,
-        offset,
+        hidden ? in.getLong(HIDDEN_OFFSET_AT) : offset,
         slots,
         ok,
         (messageFlags & PAUSED) != 0,
-        (messageFlags & FORCED) != 0);
+        (messageFlags & FORCED) != 0,
+        hidden);
   }
 
   private static @Nullable Body body(PacketType type, ByteBuffer in) {

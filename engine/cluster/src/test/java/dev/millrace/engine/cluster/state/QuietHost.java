@@ -27,6 +27,11 @@ class QuietHost implements Host {
   }
 
   @Override
+  public boolean isHidden() {
+    return false;
+  }
+
+  @Override
   public boolean isLinkUp() {
     return true;
   }

@@ -198,4 +198,26 @@ class PacketCodecTest {
               assertThat(same.text()).isEqualTo(message.text());
             });
   }
+
+  @Test
+  void aHiddenReplicaHasOffsetZeroForStockNodesAndItsTrueOffsetForOurs() {
+    Header header =
+        new Header(
+            "b".repeat(40),
+            "a".repeat(40),
+            NodeFlag.of(2),
+            new Address("::1", 1, 0, 2),
+            1,
+            1,
+            4711,
+            new BitSet(),
+            true,
+            false,
+            false,
+            true);
+    byte[] bytes = PacketCodec.encode(new Packet(PacketType.VOTE, header, new Body.Nothing()));
+
+    assertThat(ByteBuffer.wrap(bytes).getLong(32)).isZero();
+    assertThat(Objects.requireNonNull(PacketCodec.decode(bytes)).header()).isEqualTo(header);
+  }
 }

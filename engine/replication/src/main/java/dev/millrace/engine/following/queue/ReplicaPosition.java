@@ -50,6 +50,10 @@ public final class ReplicaPosition {
     delay.requireEndReached();
   }
 
+  public boolean isDelayed() {
+    return delay.isOn();
+  }
+
   /** Turns delayed replication off. Commands that are still waiting will never be applied. */
   public void endDelay() {
     if (!delay.isCaughtUp()) {
