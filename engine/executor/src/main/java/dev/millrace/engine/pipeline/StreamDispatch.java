@@ -29,6 +29,7 @@ public final class StreamDispatch {
   private @Nullable Client applying;
   private @Nullable String unsupported;
   private @Nullable String failedWrite;
+  private boolean isMisdirected;
   private boolean isInBulk;
 
   StreamDispatch(Environment environment, Dispatcher dispatcher, Call call, Effects effects) {
@@ -47,6 +48,7 @@ public final class StreamDispatch {
     }
     failedWrite = null;
     unsupported = null;
+    isMisdirected = false;
     applying = client;
     long endNanos = dispatcher.dispatch(client, request, nowMillis, startNanos);
     applying = null;
@@ -80,6 +82,19 @@ public final class StreamDispatch {
    */
   public @Nullable String unsupported(Request request, boolean wasQueued) {
     return unsupported != null ? unsupported : Unsupported.byDeclaration(request, wasQueued);
+  }
+
+  /**
+   * Whether the latest command failed in a way that changes the meaning of later ones, as a SELECT
+   * does. The rest of its transaction is not applied.
+   */
+  public boolean isMisdirected() {
+    return isMisdirected;
+  }
+
+  /** Whether the rest of this client's transaction must not run. */
+  boolean stops(Client client) {
+    return isMisdirected && client == applying;
   }
 
   /** Describes the first supported write that failed in the latest command, or returns null. */
@@ -124,7 +139,12 @@ public final class StreamDispatch {
     }
     String description =
         error instanceof CommandError refusal ? Unsupported.byError(command, refusal) : null;
-    unsupported = unsupported == null ? description : unsupported;
+    isMisdirected |=
+        description != null
+            && error instanceof CommandError refusal
+            && Unsupported.misdirects(command, refusal);
+    unsupported =
+        unsupported == null || (isMisdirected && description != null) ? description : unsupported;
     // Do not count a write that failed inside a script. A master propagates a script even if one of
     // its commands fails, so the same write may have failed on the master too.
     if (description == null && command.isWrite() && call.isReplayed() && !client.runsScript()) {

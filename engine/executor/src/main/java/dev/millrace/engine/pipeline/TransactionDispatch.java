@@ -60,7 +60,7 @@ final class TransactionDispatch implements TransactionRunner {
     client.reply().array(transaction.size());
     client.executing();
     long at = dispatcher.runningSinceNanos();
-    for (int i = 0; i < transaction.size(); i++) {
+    for (int i = 0; i < transaction.size() && !dispatcher.streams().stops(client); i++) {
       transaction.select(i, queued);
       at = runQueued(client, nowMillis, at);
       if (client.isMasterOrInternal() && client.reply().bytesPending() > UNREAD_REPLY_BYTES_MAX) {

@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 public final class Unsupported {
   private static final int NAME_BYTES_MAX = 64;
   private static final int ERROR_CHARS_MAX = 160;
+  private static final String FOR_MISSING_DATABASE =
+      "for a database that this server lacks, so raise the directive databases";
 
   private Unsupported() {}
 
@@ -88,9 +90,24 @@ public final class Unsupported {
    * description. Returns null if the failure is harmless or was caused by the data.
    */
   public static @Nullable String byError(Command command, CommandError error) {
-    return canDiverge(command) && error.kind() != CommandError.Kind.DATA
-        ? unsupportedArguments(command, error.reply())
-        : null;
+    if (!canDiverge(command) || error.kind() == CommandError.Kind.DATA) {
+      return null;
+    }
+    return error.equals(CommandError.BAD_DATABASE)
+        ? describe(command, FOR_MISSING_DATABASE, error.reply())
+        : unsupportedArguments(command, error.reply());
+  }
+
+  /** Whether the commands after this failure would act on other keys than on their source. */
+  static boolean misdirects(Command command, CommandError error) {
+    return error.equals(CommandError.BAD_DATABASE)
+        || command.name().equals("select")
+        || command.name().equals("swapdb");
+  }
+
+  /** Describes a write that is meant for a database that this server lacks. */
+  public static String inMissingDatabase(Command command, int database) {
+    return describe(command, FOR_MISSING_DATABASE, "database " + database);
   }
 
   /**

@@ -4,6 +4,7 @@ import static dev.millrace.engine.command.Command.named;
 
 import dev.millrace.engine.admin.ServerCommands;
 import dev.millrace.engine.command.Call;
+import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.generic.SlotDeletion;
@@ -59,6 +60,10 @@ final class LogCommands {
   }
 
   private static void select(Call call) {
-    call.client().select((int) call.longArgument(1));
+    long index = call.longArgument(1);
+    if (index < 0 || index >= call.keyspace().databases()) {
+      throw CommandError.BAD_DATABASE;
+    }
+    call.client().select((int) index);
   }
 }

@@ -260,6 +260,11 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
   }
 
   @Override
+  public void misdirected(String description, boolean isPartlyApplied) throws IOException {
+    stopOrSkip(description, false);
+  }
+
+  @Override
   public void failed(Request request, long errors, @Nullable String lostWrite) throws IOException {
     if (lostWrite != null && origin != Origin.PAST) {
       stopOrSkip(lostWrite, origin == Origin.OWN || skipsAbsentTypes);

@@ -10,6 +10,7 @@ import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.pipeline.Dispatcher;
 import dev.millrace.engine.pipeline.StreamDispatch;
 import dev.millrace.engine.pipeline.StreamLookAhead;
+import dev.millrace.engine.pipeline.Unsupported;
 import dev.millrace.engine.protocol.ReplyWriter;
 import dev.millrace.engine.protocol.Request;
 import java.io.IOException;
@@ -58,6 +59,14 @@ public final class StreamApplier {
      * @param isPartlyApplied whether the command or its transaction may have changed the dataset
      */
     void unsupported(String description, boolean isPartlyApplied) throws IOException;
+
+    /**
+     * Reports a command after which the rest of the stream would act on the wrong database. It is
+     * never skipped.
+     */
+    default void misdirected(String description, boolean isPartlyApplied) throws IOException {
+      throw UnsupportedCommandException.ofMaster(description, isPartlyApplied);
+    }
 
     /**
      * Reports a command or transaction that replied with errors.
@@ -121,7 +130,7 @@ public final class StreamApplier {
       long leftNanos = nanosMax;
       while (index < end && (leftNanos > 0 || !mayEndTurn())) {
         int groupEnd = Math.min(end, index + StreamLookAhead.GROUP);
-        if (groupEnd - index > 1) {
+        if (groupEnd - index > 1 && hasDatabase()) {
           lookAhead.load(batch, index, groupEnd, client.database());
         }
         index = applyGroup(batch, index, groupEnd, leftNanos, before);
@@ -131,6 +140,23 @@ public final class StreamApplier {
     } finally {
       reply.truncate(0);
       keyspace.expiryMode(before);
+    }
+  }
+
+  /** False if the base says that the stream begins in a database that this server lacks. */
+  private boolean hasDatabase() {
+    return client.database() < keyspace.databases();
+  }
+
+  private void requireNoWrite(StreamBatch batch, int index) throws IOException {
+    if (request.command() instanceof Command command) {
+      if (command.name().equals("select") && client.transaction().isOpen()) {
+        // It is only queued, but runs before the writes that follow it.
+        client.select(0);
+      } else if (command.isWrite()) {
+        reportUpTo(batch, index);
+        source.misdirected(Unsupported.inMissingDatabase(command, client.database()), false);
+      }
     }
   }
 
@@ -150,11 +176,14 @@ public final class StreamApplier {
         // A command without a key may use the replication offset, as FLUSHALL does when it saves.
         reportUpTo(batch, i);
       }
+      if (!hasDatabase()) {
+        requireNoWrite(batch, i);
+      }
       if (source.admit(request)) {
         nowNanos = run(batch, i, nowMillis, nowNanos);
       }
       i =
-          request.keyHash() == 0 && batch.has(i, Trait.BEGINS_TRANSACTION)
+          request.keyHash() == 0 && batch.has(i, Trait.BEGINS_TRANSACTION) && hasDatabase()
               ? queueInPlace(batch, i + 1, end)
               : i + 1;
       if (dispatcher.hasReadyKeys() && !client.transaction().isOpen()) {
@@ -220,7 +249,11 @@ public final class StreamApplier {
       if (unsupported != null) {
         // Some commands, such as JSON.MSET, can fail after they have changed data.
         boolean wasExec = isQueued && !client.transaction().isOpen();
-        source.unsupported(unsupported, wasExec || dispatcher.changesTotal() != changesBefore);
+        boolean isPartlyApplied = wasExec || dispatcher.changesTotal() != changesBefore;
+        if (dispatcher.isMisdirected()) {
+          source.misdirected(unsupported, isPartlyApplied);
+        }
+        source.unsupported(unsupported, isPartlyApplied);
       }
       source.failed(request, reply.errors() - errorsBefore, dispatcher.failedWrite());
     }
