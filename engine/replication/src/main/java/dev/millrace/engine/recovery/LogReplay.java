@@ -250,6 +250,14 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
     commands++;
     commandEnd += request.wireLength();
     afterEach.run();
+    if (origin == Origin.IMPORTED
+        && client.transaction().isOpen()
+        && command != null
+        && command.has(Trait.BEGINS_TRANSACTION)) {
+      // Valkey goes on writing after a transaction whose EXEC a crash has torn. Stock servers then
+      // load both as one transaction.
+      return false;
+    }
     return command == null || !command.has(Trait.HEARD_ONCE);
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.millrace.engine.following.FollowerParts;
 import dev.millrace.engine.persistence.OldLogs;
 import dev.millrace.engine.recovery.RedisManifest;
 import dev.millrace.engine.server.Server;
@@ -250,6 +251,17 @@ class RedisLogTest {
     try (InProcessServer again = InProcessServer.start(directory, WITH_AOF)) {
       assertThat(again.client().text("GET", "k")).isEqualTo("v");
       assertThat(again.client().text("DBSIZE")).isEqualTo("1");
+    }
+  }
+
+  @Test
+  void theWritesAfterATransactionThatValkeyLeftOpenShouldBeImported() throws IOException {
+    Files.write(
+        directory.resolve("appendonly.aof"),
+        FollowerParts.bytes(
+            "MULTI", "SET torn 1", "SET a 1", "MULTI", "SET b 1", "EXEC", "SET c 1"));
+    try (InProcessServer server = InProcessServer.start(directory, WITH_AOF)) {
+      assertThat(server.client().call("EXISTS", "torn", "a", "b", "c")).isEqualTo(4L);
     }
   }
 
