@@ -13,6 +13,12 @@ import java.io.IOException;
  * <p>Owned by: one thread, which must not hold the AOF's lock.
  */
 final class RetentionPass {
+  /**
+   * With fewer free inodes the volume counts as full. A new segment, manifest, base and generation
+   * of the ledger need about so many.
+   */
+  private static final int INODES_MIN = 8;
+
   private enum State {
     NEW,
     RUNNING,
@@ -75,6 +81,9 @@ final class RetentionPass {
       measuredAtOffset = log.writtenOffset();
       // Cap the value, so that the sum cannot overflow.
       long usableBytes = Math.min(log.store().usableBytes(), Long.MAX_VALUE >> 1);
+      if (log.store().freeInodes() < INODES_MIN) {
+        usableBytes = 0;
+      }
       baselineBytes = usableBytes - deletions.deletedBytes();
       reservedBytes = Math.max(reservedBytes, log.drafts().reservedBytes());
       segments.retireUselessBases(log.writtenOffset(), log.options());

@@ -85,6 +85,7 @@ final class MemoryStore implements SegmentStore {
   private record Link(@Nullable String removed, @Nullable String added, @Nullable Inode inode) {}
 
   private final Map<String, Inode> names = new TreeMap<>();
+  private long filesMax = Long.MAX_VALUE;
   private final Map<String, Inode> syncedNames = new TreeMap<>();
   private final List<Link> unsyncedLinks = new ArrayList<>();
   private long capacity = Long.MAX_VALUE;
@@ -273,6 +274,15 @@ final class MemoryStore implements SegmentStore {
   @Override
   public String pageCacheId() {
     return pageCacheId;
+  }
+
+  void setFilesMax(long count) {
+    filesMax = count;
+  }
+
+  @Override
+  public long freeInodes() {
+    return filesMax - names.size();
   }
 
   @Override

@@ -172,6 +172,19 @@ class RestoreBasesTest {
   }
 
   @Test
+  void aVolumeWithoutInodesShouldCountAsFull() throws IOException {
+    rewrite(5, 10);
+    log.retire();
+    assertThat(log.held().start()).isZero();
+
+    fixture.store.setFilesMax(Long.MAX_VALUE - fixture.store.freeInodes());
+    log.retire();
+
+    assertThat(fixture.store.freeInodes()).isPositive();
+    assertThat(recordedLimit()).isEqualTo(RetentionLimit.VOLUME);
+  }
+
+  @Test
   void aBaseAtOffsetZeroShouldOutweighALedgerThatRecordsAnEmptyStart() throws IOException {
     rewrite(1, 100);
     fixture.store.put(new BaseName(0).fileName(), new byte[10]);

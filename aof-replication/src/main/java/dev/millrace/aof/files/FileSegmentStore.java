@@ -197,6 +197,11 @@ public final class FileSegmentStore implements SegmentStore {
     return usableBytes(directory);
   }
 
+  @Override
+  public long freeInodes() {
+    return Volume.of(directory).freeInodes(directory);
+  }
+
   static long usableBytes(Path path) {
     return Volume.of(path).usableBytes(path);
   }

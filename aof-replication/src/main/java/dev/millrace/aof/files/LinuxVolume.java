@@ -1,13 +1,24 @@
 package dev.millrace.aof.files;
 
+import dev.millrace.backlog.SystemCall;
 import java.io.File;
 import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** The {@link Volume} implementation for real Linux file systems. */
 enum LinuxVolume implements Volume {
   INSTANCE;
+
+  private static final SystemCall STATVFS = SystemCall.returningInt("statvfs");
+
+  // The layout of struct statvfs on 64-bit Linux.
+  private static final int STATVFS_BYTES = 112;
+  private static final int F_FILES = 40;
+  private static final int F_FAVAIL = 56;
 
   /**
    * Fsyncs a directory. Like Redis, ignores the error from file systems that cannot fsync
@@ -32,6 +43,18 @@ enum LinuxVolume implements Volume {
     File file = path.toFile();
     long usable = file.getUsableSpace();
     return usable == 0 && file.getTotalSpace() == 0 ? Long.MAX_VALUE : usable;
+  }
+
+  @Override
+  public long freeInodes(Path path) {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment status = arena.allocate(STATVFS_BYTES, Long.BYTES);
+      long result = STATVFS.call(arena.allocateFrom(path.toString()).address(), status.address());
+      long total = status.get(ValueLayout.JAVA_LONG, F_FILES);
+      long free = status.get(ValueLayout.JAVA_LONG, F_FAVAIL);
+      // File systems without a fixed number report a total of 0 or -1.
+      return result < 0 || total <= 0 || free < 0 ? Long.MAX_VALUE : free;
+    }
   }
 
   /**

@@ -48,6 +48,11 @@ public interface SegmentStore {
   /** Free space on the volume, in bytes. */
   long usableBytes() throws IOException;
 
+  /** See {@link Volume#freeInodes}. */
+  default long freeInodes() {
+    return Long.MAX_VALUE;
+  }
+
   /** See {@link Volume#pageCacheId}. */
   default String pageCacheId() {
     return "";

@@ -20,6 +20,11 @@ public interface Volume {
   /** The free space at a path that exists; {@link Long#MAX_VALUE} if it is not known. */
   long usableBytes(Path path);
 
+  /** How many more files the volume can hold; {@link Long#MAX_VALUE} if no limit is known. */
+  default long freeInodes(Path path) {
+    return Long.MAX_VALUE;
+  }
+
   /**
    * Identifies the cached pages of a directory's files. The ID changes with a reboot, a new mount
    * of the volume, or a copy of the directory. It is empty if those cannot be detected.
