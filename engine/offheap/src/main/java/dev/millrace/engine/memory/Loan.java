@@ -27,8 +27,13 @@ public final class Loan {
    * {@link SlabAllocator#lend} returned this loan.
    */
   public void release() {
+    // If the allocator closed while the block was lent, it stays mapped until the last loan ends.
+    boolean isLeftBehind = lender.isClosed();
     int left = borrowers.decrementAndGet();
     assert left >= 0 : "given back more often than lent";
+    if (left == 0 && isLeftBehind) {
+      LargeBlocks.discard(block, LargeBlocks.pageBytesOf(block) - LargeBlocks.HEADER_BYTES);
+    }
     lender.releaseReference();
   }
 

@@ -188,7 +188,8 @@ final class SharedRegions {
 
   /**
    * Unmaps all regions, even if they contain live blocks. Skips a region only if another thread is
-   * still reading one of its blocks ({@link Loan}). Do not allocate after this call.
+   * still reading one of its blocks ({@link Loan}), and then keeps the pages of only those blocks.
+   * Do not allocate after this call.
    */
   void unmapAllBut(Loans loans) {
     long region = all.first();
@@ -197,6 +198,8 @@ final class SharedRegions {
       if (!loans.isAnyLent(region, REGION_BYTES)) {
         all.remove(region);
         Pages.unmap(region, REGION_BYTES);
+      } else {
+        discardAllBut(region, loans);
       }
       region = next;
     }
@@ -204,6 +207,15 @@ final class SharedRegions {
     keptBytes = 0;
     for (Chain chain : withRoom) {
       chain.clear();
+    }
+  }
+
+  private static void discardAllBut(long region, Loans loans) {
+    long slotBytes = SLOT_BYTES_MIN << rawInt(region + KIND);
+    for (long slot = region + slotBytes; slot < region + REGION_BYTES; slot += slotBytes) {
+      if (!loans.isAnyLent(slot, slotBytes)) {
+        Pages.discard(slot, slotBytes);
+      }
     }
   }
 

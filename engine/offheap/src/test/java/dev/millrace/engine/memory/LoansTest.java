@@ -112,4 +112,25 @@ class LoansTest {
   void smallBlocksCannotBeBorrowed() {
     assertThat(memory.lend(marked(100, 1))).isNull();
   }
+
+  @Test
+  void aClosedAllocatorShouldKeepThePagesOfOnlyTheBlocksThatAreStillLent() {
+    SlabAllocator old = new SlabAllocator();
+    long[] blocks = {old.allocate(BYTES), old.allocate(BYTES), old.allocate(BYTES)};
+    int at = (int) BYTES / 2;
+    for (long block : blocks) {
+      Memory.putLong(block + at, 7);
+    }
+    Loan stalled = requireNonNull(old.lend(blocks[0]));
+    Loan slow = requireNonNull(old.lend(blocks[1]));
+
+    old.abandon();
+    assertThat(Memory.rawLong(blocks[1] + at)).isEqualTo(7);
+    assertThat(Memory.rawLong(blocks[2] + at)).as("a page that was given back").isZero();
+
+    slow.release();
+    assertThat(Memory.rawLong(blocks[0] + at)).isEqualTo(7);
+    assertThat(Memory.rawLong(blocks[1] + at)).isZero();
+    stalled.release();
+  }
 }
