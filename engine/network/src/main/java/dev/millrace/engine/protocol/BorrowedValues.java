@@ -55,6 +55,18 @@ public final class BorrowedValues {
     }
   }
 
+  /**
+   * Takes the values that this client is charged for out of the set. Returns whether it has any.
+   */
+  public boolean yieldCharges(Set<Loan> charged) {
+    for (Lent value : values) {
+      if (value.isCharged) {
+        charged.remove(value.loan);
+      }
+    }
+    return chargedBytes > 0;
+  }
+
   private void forgetReturned() {
     while (!values.isEmpty() && values.getFirst().isReturned) {
       forget(values.removeFirst());

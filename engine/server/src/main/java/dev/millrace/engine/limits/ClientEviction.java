@@ -12,12 +12,15 @@ import dev.millrace.engine.memory.MachineMemory;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.Statistics;
+import dev.millrace.engine.protocol.BorrowedValues;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.function.ToLongFunction;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
@@ -198,10 +201,12 @@ final class ClientEviction implements Periodic {
    * because as the buffer of the largest client, one value of any size fits the budget.
    */
   private void chargeOrphans() {
-    for (Client client : clients.all()) {
-      client.reply().borrowed().chargeOrphans(charged);
-    }
     charged.clear();
+    for (Client client : clients.all()) {
+      if (!Clients.isDisconnecting(client)) {
+        client.reply().borrowed().chargeOrphans(charged);
+      }
+    }
   }
 
   private void countAll() {
@@ -253,15 +258,11 @@ final class ClientEviction implements Periodic {
   }
 
   private void evict(long limit) {
-    if (sum.totalBytes() < limit) {
-      return;
-    }
-    for (Client client : largestFirst(each -> each.counted().totalBytes())) {
-      if (sum.totalBytes() < limit) {
-        return;
-      }
-      LOG.info("Evicting client: {}", describe(client));
-      close(client);
+    if (sum.totalBytes() >= limit) {
+      evictLargest(
+          client -> client.counted().totalBytes(),
+          _ -> sum.totalBytes() >= limit,
+          client -> LOG.info("Evicting client: {}", describe(client)));
     }
   }
 
@@ -272,19 +273,45 @@ final class ClientEviction implements Periodic {
    */
   private void evictForBudget() {
     long closeBytes = budget().closeBytes();
-    if (sum.bufferedBytes() <= closeBytes) {
-      return;
+    if (sum.bufferedBytes() > closeBytes) {
+      evictLargest(
+          client -> client.counted().bufferedBytes(),
+          largestBytes -> sum.bufferedBytes() - largestBytes > closeBytes,
+          client ->
+              LOG.warn(
+                  "Evicting client, because the unread replies and waiting requests of all clients"
+                      + " exceed {} bytes (maxmemory-clients sets another limit): {}",
+                  closeBytes,
+                  describe(client)));
     }
-    for (Client client : largestFirst(each -> each.counted().bufferedBytes())) {
-      if (sum.bufferedBytes() - client.counted().bufferedBytes() <= closeBytes) {
-        return;
+  }
+
+  /** Closes clients while {@code isOver}, which is given the size of the largest one. */
+  private void evictLargest(
+      ToLongFunction<Client> bytes, LongPredicate isOver, Consumer<Client> log) {
+    boolean leavesOrphans = false;
+    long largestLeft = 0;
+    for (Client client : largestFirst(bytes)) {
+      if (!isOver.test(bytes.applyAsLong(client))) {
+        largestLeft = bytes.applyAsLong(client);
+        break;
       }
-      LOG.warn(
-          "Evicting client, because the unread replies and waiting requests of all clients exceed"
-              + " {} bytes (maxmemory-clients sets another limit): {}",
-          closeBytes,
-          describe(client));
-      close(client);
+      log.accept(client);
+      leavesOrphans |= close(client);
+    }
+    // Closing a reader frees no value that others read too, so the next one is charged at once.
+    for (Client client : leavesOrphans ? largestFirst(_ -> 1) : List.<Client>of()) {
+      BorrowedValues borrowed = client.reply().borrowed();
+      if (borrowed.sharedBytes() > 0 && !Clients.isDisconnecting(client)) {
+        boolean _ = borrowed.yieldCharges(charged);
+        borrowed.chargeOrphans(charged);
+        count(client);
+        long own = bytes.applyAsLong(client);
+        if (own >= largestLeft / 2 && isOver.test(Math.max(own, largestLeft))) {
+          log.accept(client);
+          boolean _ = close(client);
+        }
+      }
     }
   }
 
@@ -308,13 +335,16 @@ final class ClientEviction implements Periodic {
     return CHOSEN_BY_CLIENT.matcher(description).replaceAll(ClientEviction::forLog);
   }
 
-  private void close(Client client) {
+  /** Returns whether the client was charged for a value that only replies hold. */
+  private boolean close(Client client) {
+    boolean wasCharged = client.reply().borrowed().yieldCharges(charged);
     statistics.clientEvicted();
     Connection connection = Objects.requireNonNull(client.connection());
     remove(client);
     client.closeAfterReply();
     client.reply().drop();
     connection.close();
+    return wasCharged;
   }
 
   private static String forLog(MatchResult name) {

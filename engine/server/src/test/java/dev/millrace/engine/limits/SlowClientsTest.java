@@ -246,6 +246,23 @@ class SlowClientsTest {
     }
   }
 
+  @Test
+  void l7_allReadersOfADeletedValueAboveMaxmemoryClientsShouldBeClosedAtOnce() {
+    try (InProcessServer server = start("--maxmemory-clients", "10mb")) {
+      server.client().call("SETRANGE", "large", 40 << 20, "x");
+      List<RespClient> readers = new ArrayList<>();
+      for (int i = 0; i < 30; i++) {
+        readers.add(slowGet(server));
+      }
+      server.client().call("DEL", "large");
+
+      long evicted =
+          await().until(() -> server.infoNumber("stats", "evicted_clients"), count -> count > 0);
+      assertThat(evicted).isEqualTo(readers.size());
+      readers.forEach(RespClient::close);
+    }
+  }
+
   /** Returns a client that has read only the first line of the reply. */
   private static RespClient slowGet(InProcessServer server) {
     RespClient reader = RespClient.connect(server.port(), 64 << 10);
