@@ -72,6 +72,14 @@ public final class CommandTable implements CommandLookup {
     return hashing;
   }
 
+  /** Declares a group whose handlers {@code inner} wraps, within the table's own hook. */
+  public void addWithin(Interception inner, CommandGroup group) {
+    Interception outer = interception;
+    interception = (name, handler) -> outer.around(name, inner.around(name, handler));
+    group.declare(this);
+    interception = outer;
+  }
+
   /** Registers a command if it is available in this server mode. Call only during startup. */
   public void add(Command.Builder declaration) {
     if (!version.isRedis70()) {

@@ -34,6 +34,7 @@ public final class DumpPayload implements AutoCloseable {
   }
 
   private static final int BUFFER_BYTES = 16 << 10;
+  private static final int LISTPACK_FRAMING_BYTES = 64;
 
   private final RdbOutput out = new RdbOutput(null, BUFFER_BYTES, true);
   private final StringEncoder strings = new StringEncoder(out, false);
@@ -43,6 +44,7 @@ public final class DumpPayload implements AutoCloseable {
   private final RdbValueSource source = new RdbValueSource(in, value, true);
   private final PayloadSink sink = new PayloadSink(out, strings);
 
+  private long stringBytesMax = Long.MAX_VALUE;
   private int type;
   private boolean newerVersion;
   private boolean hasChecksum;
@@ -177,6 +179,7 @@ public final class DumpPayload implements AutoCloseable {
       type = RdbFormat.type(octet, version);
       newerVersion = version > RdbFormat.VERSION_WRITTEN;
       hasChecksum = PayloadFooter.checksum(address, bytes) != 0;
+      in.limitExpansion(expansionLimit());
       if (type != RdbFormat.TYPE_STRING) {
         return RdbFormat.typeName(type).equals("unknown") ? Verdict.BAD_FORMAT : Verdict.SOUND;
       }
@@ -185,6 +188,28 @@ public final class DumpPayload implements AutoCloseable {
     } catch (IOException e) {
       return Verdict.BAD_FORMAT;
     }
+  }
+
+  /** Limits how long a decompressed string, or element of a collection, may be from now on. */
+  public void limitStrings(long bytesMax) {
+    stringBytesMax = bytesMax;
+    in.limitExpansion(bytesMax);
+  }
+
+  private long expansionLimit() {
+    if (type == RdbFormat.TYPE_STRING || stringBytesMax > Integer.MAX_VALUE) {
+      return stringBytesMax;
+    }
+    // Ordinary commands can make a stream's entry or a module's value longer than any argument.
+    String name = RdbFormat.typeName(type);
+    return name.startsWith("stream") || name.startsWith("module")
+        ? Long.MAX_VALUE
+        : stringBytesMax + LISTPACK_FRAMING_BYTES;
+  }
+
+  /** Whether the value could not be read because of {@link #limitStrings}. */
+  public boolean isTooLong() {
+    return in.hasExceededLimit();
   }
 
   /** The type byte of the decoded payload, -1 when it has none. */

@@ -42,6 +42,8 @@ final class RdbInput implements AutoCloseable {
 
   private long integer;
   private long savedBytes;
+  private long expandedBytesMax = Long.MAX_VALUE;
+  private boolean hasExceededLimit;
   private long stringAddress;
   private long stringLength;
 
@@ -310,12 +312,27 @@ final class RdbInput implements AutoCloseable {
     return region == null ? Long.MAX_VALUE : region.bytes() / 2;
   }
 
+  /** Makes the reading of a compressed string fail if it expands to more than this. */
+  void limitExpansion(long bytesMax) {
+    expandedBytesMax = bytesMax;
+    hasExceededLimit = false;
+  }
+
+  /** Whether a read has failed because of {@link #limitExpansion}. */
+  boolean hasExceededLimit() {
+    return hasExceededLimit;
+  }
+
   private void readCompressed(GrowingBuffer holder, long at, String what) throws IOException {
     long bytes = checkedLength(readLength(what), at, what);
     long plain = checkedLength(readLength(what), at, what);
     if (plain == 0 || plain > bytes * LzfDecoder.EXPANSION_MAX) {
       throw new RdbFormatException(
           "%d compressed bytes cannot expand to %d, in %s".formatted(bytes, plain, what), at);
+    }
+    if (plain > expandedBytesMax) {
+      hasExceededLimit = true;
+      throw new RdbFormatException(what + " expands beyond the limit", at);
     }
     savedBytes += plain - bytes;
     readPlain(packed, bytes, what);

@@ -45,6 +45,7 @@ public final class DataCommands {
             new GenericCommands(
                 dataset.payload,
                 config.persistence.rdbcompression::value,
+                config.network.protoMaxBulkLen::value,
                 config.memory.lazyfreeLazyUserFlush::value,
                 () -> config.memory.maxmemory.value() != 0,
                 beforeFlushAll),

@@ -180,7 +180,8 @@ public final class CommandRunner implements AutoCloseable {
         new SetCommands(types.sets()),
         new SortedSetCommands(types, keyspace.random()),
         new GeoCommands(types),
-        new GenericCommands(payload, () -> true, () -> false, () -> memoryLimited, () -> {}),
+        new GenericCommands(
+            payload, () -> true, () -> valueBytesMax, () -> false, () -> memoryLimited, () -> {}),
         new ListCommands(types.lists()),
         new SortCommands(types, memory),
         new TransactionCommands(dispatcher.transactions()),

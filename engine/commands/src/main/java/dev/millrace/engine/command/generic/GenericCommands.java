@@ -4,6 +4,7 @@ import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.snapshot.DumpPayload;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 
 /**
  * The generic key commands, which work on any value type.
@@ -13,6 +14,7 @@ import java.util.function.BooleanSupplier;
 public final class GenericCommands implements CommandGroup {
   private final DumpPayload payload;
   private final BooleanSupplier compresses;
+  private final LongSupplier valueBytesMax;
   private final BooleanSupplier flushesLazily;
   private final BooleanSupplier limitsMemory;
   private final Runnable flushingAll;
@@ -22,6 +24,7 @@ public final class GenericCommands implements CommandGroup {
    *
    * @param payload encodes DUMP and decodes RESTORE; the caller closes it
    * @param compresses the setting {@code rdbcompression}
+   * @param valueBytesMax the setting {@code proto-max-bulk-len}
    * @param flushesLazily the setting {@code lazyfree-lazy-user-flush}
    * @param limitsMemory whether {@code maxmemory} is set
    * @param flushingAll called before FLUSHALL deletes the keys
@@ -29,11 +32,13 @@ public final class GenericCommands implements CommandGroup {
   public GenericCommands(
       DumpPayload payload,
       BooleanSupplier compresses,
+      LongSupplier valueBytesMax,
       BooleanSupplier flushesLazily,
       BooleanSupplier limitsMemory,
       Runnable flushingAll) {
     this.payload = payload;
     this.compresses = compresses;
+    this.valueBytesMax = valueBytesMax;
     this.flushesLazily = flushesLazily;
     this.limitsMemory = limitsMemory;
     this.flushingAll = flushingAll;
@@ -47,8 +52,9 @@ public final class GenericCommands implements CommandGroup {
         new IterationCommands(),
         new FlushCommands(flushesLazily, flushingAll),
         new ExpireCommands(),
-        new TimeToLiveCommands(),
-        new DumpCommands(payload, compresses),
-        new ObjectCommands(limitsMemory));
+        new TimeToLiveCommands());
+    table.addWithin(
+        new RestoreLimit(payload, valueBytesMax), new DumpCommands(payload, compresses));
+    table.addAll(new ObjectCommands(limitsMemory));
   }
 }

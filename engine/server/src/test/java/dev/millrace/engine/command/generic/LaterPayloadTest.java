@@ -14,6 +14,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests how the server propagates a RESTORE whose payload comes from Redis 8.8. The server must
@@ -118,5 +119,20 @@ class LaterPayloadTest {
           .isEqualTo("*3\r\n:-1\r\n:" + (at + 5000) + "\r\n:-2\r\n");
       assertThat(copy.wire("PTTL", "k")).isEqualTo(":9000\r\n");
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"SET", "RPUSH", "SADD"})
+  void aStringShouldNotExpandBeyondTheLimitUnlessAMasterSentIt(String command) {
+    runner.wire(command, "k", "x".repeat(100_000));
+    byte[] payload = bulk("DUMP", "k");
+
+    runner.valueBytesMax(100_000);
+    assertThat(runner.wire("RESTORE", "fits", 0, payload)).isEqualTo("+OK\r\n");
+    runner.valueBytesMax(99_000);
+    assertThat(runner.wire("RESTORE", "k", 0, payload, "REPLACE")).contains("proto-max-bulk-len");
+    assertThat(runner.wire("EXISTS", "k")).isEqualTo(":1\r\n");
+    runner.client().masterOrInternal(true);
+    assertThat(runner.wire("RESTORE", "replicated", 0, payload)).isEqualTo("+OK\r\n");
   }
 }
