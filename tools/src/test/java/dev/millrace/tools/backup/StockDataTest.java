@@ -256,6 +256,12 @@ class StockDataTest {
   }
 
   @Test
+  void aRestoreNamesTheDataThatARelayHadSkipped() throws IOException {
+    new Shard("", aux("millrace-skipped-0", "keys vectorset 1 faces")).write("SET a 1");
+    assertThat(restore(root.resolve("plain")).out()).contains("lacks data", "type=vectorset");
+  }
+
+  @Test
   void aCounterThatRedisMayReplayFromZeroShouldBeRestoredAtTheEnd() throws IOException {
     new Shard("", REDIS_8)
         .write("HINCRBY hits f 100;HPEXPIREAT hits 1 FIELDS 1 f;HINCRBY hits f 1")
