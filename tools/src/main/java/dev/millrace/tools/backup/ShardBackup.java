@@ -30,6 +30,9 @@ final class ShardBackup {
   private static final long LISTING_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long WAIT_REPORT_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final String COUNTED =
+      " counts this backup as a replica in WAIT, WAITAOF and min-replicas-to-write, although no"
+          + " failover can promote it: while it runs, ask for one replica more";
 
   /**
    * If the master is demoted to a replica, the backup waits for a new master for this many
@@ -38,15 +41,25 @@ final class ShardBackup {
    */
   private static final int SUCCESSOR_ATTEMPTS = 5;
 
+  /** The progress of {@code --once}. Only a cluster's shard gets beyond the first. */
+  private enum Phase {
+    CATCHING_UP,
+    /** It goes on copying the stream until the {@link CommonEnd}. */
+    AWAITING_OTHERS,
+    ENDING
+  }
+
   private final BackupPlan plan;
   private final MasterSource source;
   private final BackupTarget target;
   private final Consumer<String> report;
   private final Trouble failures;
   private final Trouble warnings;
+  private final Trouble counted;
   private final SourceAge sourceAge;
   private final SyncMode mode = new SyncMode();
   private final RetryDelay retryDelay = new RetryDelay();
+  private Phase phase = Phase.CATCHING_UP;
   private long polledNanos;
   private boolean isMasterShuttingDown;
   private int successorAttemptsLeft;
@@ -59,7 +72,11 @@ final class ShardBackup {
     this.report = report;
     this.failures = new Trouble(report);
     this.warnings = new Trouble(report);
+    this.counted = new Trouble(report);
     this.sourceAge = new SourceAge(report);
+    if (plan.once()) {
+      plan.end().awaits(target);
+    }
   }
 
   /**
@@ -100,6 +117,8 @@ final class ShardBackup {
           pauseAfterFailure(master, cause);
         }
       }
+    } finally {
+      plan.end().arrived(target, System.nanoTime());
     }
     if (end >= 0) {
       report.accept("the backup ends at replication offset " + end);
@@ -145,6 +164,9 @@ final class ShardBackup {
     try (ReplicationLink link = new ReplicationLink(server, plan.compress(), mode)) {
       refuseIfJustDemoted(server);
       Resumption resumption = findResumption(server, link.identifyMaster(warnings::report));
+      if (link.isStock()) {
+        counted.report(master + COUNTED);
+      }
       link.handshake(target.heldPart());
       long psyncNanos = System.nanoTime();
       ReplicationLink.Sync sync =
@@ -262,20 +284,25 @@ final class ShardBackup {
     long prunedNanos = System.nanoTime() - MINUTE_NANOS;
     while (true) {
       onWait.run();
-      long wanted = session.clock.firstSampledOffset();
-      boolean caughtUp = plan.once() && wanted >= 0 && writer.received() >= wanted;
+      boolean caughtUp = plan.once() && hasCaughtUp(session);
       if (caughtUp || System.nanoTime() - committedNanos >= COMMIT_NANOS) {
         awaitListingOfTargets(session, onWait);
         committedNanos = System.nanoTime();
         writer.commit(session.clock.takeUpTo(writer.received()));
         acknowledge(session);
         writer.rollIfOld();
-        if (renewBase(session) || caughtUp || System.nanoTime() - prunedNanos >= MINUTE_NANOS) {
+        if ((phase == Phase.CATCHING_UP && renewBase(session))
+            || caughtUp
+            || System.nanoTime() - prunedNanos >= MINUTE_NANOS) {
           prunedNanos = System.nanoTime();
           target.prune(plan.retention());
         }
         if (caughtUp && !session.renewal.isInProgress()) {
-          return;
+          if (phase == Phase.ENDING || source.listedNodes() == null) {
+            return;
+          }
+          phase = Phase.AWAITING_OTHERS;
+          plan.end().arrived(target, System.nanoTime());
         }
       }
       store(session, buffer, session.link.read(buffer, 0, buffer.length));
@@ -284,6 +311,15 @@ final class ShardBackup {
         acknowledge(session);
       }
     }
+  }
+
+  private boolean hasCaughtUp(Session session) {
+    if (phase == Phase.AWAITING_OTHERS && plan.end().isDue(System.nanoTime())) {
+      phase = Phase.ENDING;
+      session.clock.sampleAgain();
+    }
+    long wanted = session.clock.firstSampledOffset();
+    return phase != Phase.AWAITING_OTHERS && wanted >= 0 && session.writer.received() >= wanted;
   }
 
   /** See {@link ListedNodes}. With {@code --once}, the poll at the end serves instead. */

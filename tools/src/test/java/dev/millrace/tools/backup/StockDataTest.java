@@ -53,6 +53,11 @@ class StockDataTest {
     long second = START;
 
     Shard(String name, String base) throws IOException {
+      this(name, base, 0);
+    }
+
+    Shard(String name, String base, int firstSecond) throws IOException {
+      second += firstSecond;
       path = Files.createDirectories(root.resolve("backup").resolve(name));
       BackupDirectory directory = new BackupDirectory(path, _ -> {});
       directory.begin(ID, 1, 0, out -> out.write(rdb(base)));
@@ -251,12 +256,22 @@ class StockDataTest {
   }
 
   @Test
-  void aCounterThatRedisMayReplayFromZeroShouldBeNamed() throws IOException {
+  void aRestoreNamesTheDataThatARelayHadSkipped() throws IOException {
+    new Shard("", aux("millrace-skipped-0", "keys vectorset 1 faces")).write("SET a 1");
+    assertThat(restore(root.resolve("plain")).out()).contains("lacks data", "type=vectorset");
+  }
+
+  @Test
+  void aCounterThatRedisMayReplayFromZeroShouldBeRestoredAtTheEnd() throws IOException {
     new Shard("", REDIS_8)
-        .write(
-            "HINCRBY hits f 1;HPEXPIREAT hits 1 FIELDS 1 f;HINCRBY other f 1;HINCRBY b f 1;HPERSIST b FIELDS 1 f");
-    assertThat(forRedis().out()).contains("HINCRBY", "2 hashes", "doubtful-counters.txt");
-    assertThat(root.resolve("new/doubtful-counters.txt")).hasContent("hits\nb\n");
+        .write("HINCRBY hits f 100;HPEXPIREAT hits 1 FIELDS 1 f;HINCRBY hits f 1")
+        .write("HPERSIST hits FIELDS 1 f;HINCRBY other f 1")
+        .write("SELECT 2;HINCRBY a f 7;RENAME a b;HPERSIST b FIELDS 1 f;RENAME b c");
+    assertThat(forRedis().err()).isEmpty();
+    assertThat(
+            Files.readString(restoredStream(), ISO_8859_1).replaceAll("\r\n([$*]\\d+\r\n)*", " "))
+        .contains("SELECT 0 RESTORE hits 0", "SELECT 2 RESTORE c 0")
+        .doesNotContain("RESTORE other");
   }
 
   @ParameterizedTest
@@ -264,7 +279,8 @@ class StockDataTest {
     "RESTORE-ASKING k 0 payload, RESTORE-ASKING l 0 payload, 0",
     "CLUSTER SYNCSLOTS CONF ASM-TASK id:a:b:import:connecting:1-2,"
         + "CLUSTER SYNCSLOTS CONF ASM-TASK id:a:b:import:completed:1-2, 1",
-    "CLUSTER SYNCSLOTS ESTABLISH SOURCE a NAME id, CLUSTER SYNCSLOTS FINISH STATE SUCCESS NAME id, 1"
+    "CLUSTER SYNCSLOTS ESTABLISH SOURCE a NAME id, CLUSTER SYNCSLOTS FINISH STATE SUCCESS NAME id,"
+        + " 1"
   })
   void redisShouldGetAClusterOnlyOutsideResharding(String first, String last, int statusBetween)
       throws IOException {
@@ -419,6 +435,14 @@ class StockDataTest {
     recordImport(10);
 
     assertThat(forRedis().out()).contains("-p 7001 CLUSTER SETSLOT 3300 IMPORTING");
+  }
+
+  @Test
+  void aTargetThatEndsBeforeTheBaseOfItsSourceShouldBeRefused() throws IOException {
+    new Shard("shard-a", REDIS_8, 20).write("SET k v");
+    new Shard("shard-b", REDIS_8).pass(9);
+    recordImport(0, "3300");
+    assertThat(restore("--dry-run").err()).contains("keys may be missing", "before the base");
   }
 
   @Test

@@ -19,6 +19,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -97,7 +98,9 @@ public final class Tls implements SocketLayer, AutoCloseable {
     parameters.setProtocols(protocols(settings.protocols.value()));
     parameters.setCipherSuites(
         Ciphers.choose(
-            parameters.getCipherSuites(), settings.ciphers.value(), settings.ciphersuites.value()));
+            usableCiphers(settings, directory),
+            settings.ciphers.value(),
+            settings.ciphersuites.value()));
     parameters.setUseCipherSuitesOrder(settings.preferServerCiphers.value());
     switch (settings.authClients.value()) {
       case YES -> parameters.setNeedClientAuth(true);
@@ -110,6 +113,18 @@ public final class Tls implements SocketLayer, AutoCloseable {
     boolean javaPreferred = prefersJava(terms);
     storm =
         new StormEngine(() -> javaPreferred ? tryBoringSsl(terms, nanoClock).boringSsl() : null);
+  }
+
+  /** Java's ciphers, without DHE if the settings demand larger groups than it has. */
+  private String[] usableCiphers(TlsSettings settings, Path directory) throws ConfigException {
+    boolean needsLargerGroups =
+        authorities.level().number() > SecurityLevel.DEFAULT.number()
+            || (settings.dhParamsFile.isSet()
+                && DhParameters.exceedJavasGroups(
+                    directory.resolve(settings.dhParamsFile.value())));
+    return Stream.of(parameters.getCipherSuites())
+        .filter(name -> !(needsLargerGroups && name.startsWith("TLS_DHE_")))
+        .toArray(String[]::new);
   }
 
   private void admitted(X509Certificate client) {
@@ -174,14 +189,15 @@ public final class Tls implements SocketLayer, AutoCloseable {
 
   private static Authorities authorities(TlsSettings settings, Path directory)
       throws ConfigException {
-    List<X509Certificate> authorities = new ArrayList<>();
+    List<CertificateFiles.Entry> authorities = new ArrayList<>();
     if (settings.caCertFile.isSet()) {
-      authorities.addAll(CertificateFiles.read(directory.resolve(settings.caCertFile.value())));
+      authorities.addAll(CertificateFiles.entries(directory.resolve(settings.caCertFile.value())));
     }
     if (settings.caCertDir.isSet()) {
       authorities.addAll(CertificateFiles.readAll(directory.resolve(settings.caCertDir.value())));
     }
-    return new Authorities(authorities, InstantSource.system());
+    return new Authorities(
+        authorities, CipherList.levelOf(settings.ciphers.value()), InstantSource.system());
   }
 
   private void requireAuthorities(TlsSettings settings) throws ConfigException {
@@ -189,6 +205,11 @@ public final class Tls implements SocketLayer, AutoCloseable {
         settings.authClients.value() != AuthClients.NO
             || settings.replication.value()
             || settings.cluster.value();
+    if (authorities.all().isEmpty() && verifiesPeers && settings.caCertDir.isSet()) {
+      throw new ConfigException(
+          "tls-ca-cert-dir has no certificate under a hashed name: run openssl rehash "
+              + settings.caCertDir.value());
+    }
     if (authorities.all().isEmpty() && verifiesPeers) {
       throw new ConfigException(
           "tls-ca-cert-file or tls-ca-cert-dir is required to verify peer certificates,"

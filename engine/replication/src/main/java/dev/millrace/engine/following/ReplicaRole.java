@@ -191,6 +191,16 @@ final class ReplicaRole implements Role {
   }
 
   @Override
+  public boolean isHidden() {
+    return isReplica() && (isStuck() || isDelayed());
+  }
+
+  /** True from the setting of a delay until the writes that it held back have been applied. */
+  boolean isDelayed() {
+    return settings.replApplyDelay.value() > 0 || position.isDelayed();
+  }
+
+  @Override
   public boolean isComplete() {
     return condition.isComplete();
   }
@@ -199,12 +209,19 @@ final class ReplicaRole implements Role {
   public ReplicaFacts facts() {
     DataAge age = age();
     return new ReplicaFacts(
-        isComplete() ? Content.COMPLETE : Content.INCOMPLETE,
+        content(),
         age.stalenessMillis(),
         linkDownMillis(),
         age.lagMillis(),
         age.lagLimitMillis(),
         writeObstacle());
+  }
+
+  private Content content() {
+    if (!isComplete()) {
+      return Content.INCOMPLETE;
+    }
+    return stream.lacksSkippedData() ? Content.SKIPPED_DATA : Content.COMPLETE;
   }
 
   private long linkDownMillis() {

@@ -11,6 +11,8 @@ import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.ShutdownProgress;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.ReplyGate;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -101,6 +103,7 @@ final class LogDirectives {
       if (requests.appendonlyOff()) {
         LOG.info("Killing running AOF rewrite child: the thread that writes the base");
       }
+      storage.abandonedMark().update();
       return;
     }
     if (loading.isBlocking()) {
@@ -110,21 +113,29 @@ final class LogDirectives {
     if (shutdown.stage() == ShutdownProgress.Stage.EXITING) {
       throw new ConfigException("the server is shutting down");
     }
+    Path target =
+        Files.exists(settings.logDirectory()) ? settings.logDirectory() : settings.directory();
+    if (!lifeCycle.isForRestart() && !Files.isWritable(target)) {
+      throw new ConfigException("Unable to turn on AOF: " + target + " is not writable");
+    }
     try {
       storage.directories().lock(settings.logDirectory(), Duration.ZERO);
     } catch (DirectoryInUseException e) {
       throw new ConfigException(String.valueOf(e.getMessage()));
     }
     turnOn();
+    storage.abandonedMark().update();
   }
 
   private void turnOn() {
     if (call.client().isExecuting()) {
       LOG.info(
-          "AOF was enabled during a transaction. An AOF background was scheduled to start when possible.");
+          "AOF was enabled during a transaction. An AOF background was scheduled to start when"
+              + " possible.");
     } else if (storage.snapshots().isRunning()) {
       LOG.info(
-          "AOF was enabled but there is already another background operation. An AOF background was scheduled to start when possible.");
+          "AOF was enabled but there is already another background operation. An AOF background was"
+              + " scheduled to start when possible.");
     }
     if (lifeCycle.isForRestart() && lifeCycle.state() != LogState.STARTING) {
       storage.persistence().takeBase();

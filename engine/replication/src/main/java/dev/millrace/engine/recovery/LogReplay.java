@@ -250,6 +250,14 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
     commands++;
     commandEnd += request.wireLength();
     afterEach.run();
+    if (origin == Origin.IMPORTED
+        && client.transaction().isOpen()
+        && command != null
+        && command.has(Trait.BEGINS_TRANSACTION)) {
+      // Valkey goes on writing after a transaction whose EXEC a crash has torn. Stock servers then
+      // load both as one transaction.
+      return false;
+    }
     return command == null || !command.has(Trait.HEARD_ONCE);
   }
 
@@ -257,6 +265,11 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
   public void unsupported(String description, boolean isPartlyApplied) throws IOException {
     stopOrSkip(description, origin == Origin.OWN);
     skipped++;
+  }
+
+  @Override
+  public void misdirected(String description, boolean isPartlyApplied) throws IOException {
+    stopOrSkip(description, false);
   }
 
   @Override

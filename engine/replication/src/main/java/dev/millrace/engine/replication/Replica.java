@@ -123,6 +123,7 @@ public final class Replica {
   private String announcedAddress = "";
   private boolean hidesAddress;
   private boolean valkeyFormat;
+  private boolean needsCurrentBase;
   private String nodeName = "";
   private final Set<Capability> capabilities = EnumSet.noneOf(Capability.class);
   private Request request = Request.DATASET_AND_STREAM;
@@ -317,6 +318,15 @@ public final class Replica {
     return has(Capability.RESUME_BASE) && !readsValkeyFormat();
   }
 
+  /** Whether it could be promoted while it replays the writes after an old base. */
+  boolean needsCurrentBase() {
+    return needsCurrentBase;
+  }
+
+  void needsCurrentBase(boolean value) {
+    needsCurrentBase = value;
+  }
+
   /** Whether this base may be sent before its length is known. */
   boolean accepts(GrowingBase base) {
     // The stream follows an EOF marker only after an ACK.
@@ -432,6 +442,11 @@ public final class Replica {
    */
   public boolean isServer() {
     return listeningPort > 0 && listeningPort <= PORT_MAX;
+  }
+
+  /** Whether this is a server that receives the stream. Only those count as copies of a write. */
+  boolean isOnlineServer() {
+    return isServer() && state == State.ONLINE;
   }
 
   /**

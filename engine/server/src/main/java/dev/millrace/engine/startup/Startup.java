@@ -4,6 +4,7 @@ import dev.millrace.aof.BaseDraft;
 import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.Recovery;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.files.BackupMark;
 import dev.millrace.aof.files.DirectoryLock;
 import dev.millrace.aof.integrity.AnnotatedLogException;
 import dev.millrace.aof.resync.ResyncEntry;
@@ -19,17 +20,18 @@ import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.core.PausedExpiry;
 import dev.millrace.engine.following.Following;
 import dev.millrace.engine.following.delay.DelayAtStart;
+import dev.millrace.engine.persistence.AbandonedMark;
 import dev.millrace.engine.persistence.AofSettings;
 import dev.millrace.engine.persistence.ChannelCopy;
 import dev.millrace.engine.persistence.ForeignDumps;
 import dev.millrace.engine.persistence.LogDirectories;
-import dev.millrace.engine.persistence.PreviousLog;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.recovery.DatasetLoader;
 import dev.millrace.engine.recovery.LoadProgress;
 import dev.millrace.engine.recovery.RdbAux;
 import dev.millrace.engine.recovery.RdbHistory;
 import dev.millrace.engine.recovery.RedisLog;
+import dev.millrace.engine.recovery.UnitScanner;
 import dev.millrace.engine.snapshot.Archive;
 import dev.millrace.engine.snapshot.KeyspaceLoader;
 import java.io.IOException;
@@ -52,7 +54,7 @@ import org.slf4j.LoggerFactory;
  * <p>Normally the dataset is loaded from the AOF: the newest base snapshot, then the later writes.
  * If the AOF is off or empty, the RDB file is loaded, if there is one. If the AOF is empty, that
  * file also becomes its first base snapshot. An AOF written by redis-server is converted by {@link
- * RedisLogImport}.
+ * RedisLogImport}. {@link StartRule} decides if there are both an AOF and an RDB file.
  *
  * @param log the AOF to append to; null with {@code appendonly no}, or if a redis-server AOF must
  *     be imported first
@@ -116,6 +118,7 @@ public record Startup(
 
   private static Startup inspect(Environment environment, Config config, LogDirectories directories)
       throws IOException {
+    refuseBackup(config);
     LeftoverFiles.delete(config);
     if (!config.mode().hasDataset()) {
       return empty(environment);
@@ -126,33 +129,24 @@ public record Startup(
       throw new IOException(missingLogError);
     }
     if (!config.persistence.appendonly.value()) {
+      new StartChoice(environment, config).withoutAof(directories);
       directories.deleteTemporaryFiles(config.persistence.logDirectory());
       return ofRdb(environment, config);
     }
-    config.persistence.savePointsWarning().ifPresent(LOG::warn);
     Files.createDirectories(config.persistence.directory());
     // Lock the directory first, or recovery could mistake another server's unfinished write for
     // corruption.
     directories.lock(config.persistence.logDirectory(), DirectoryLock.SHUTDOWN_WAIT);
     RedisLogImport.finishInterrupted(config);
-    PreviousLog previous =
-        new PreviousLog(
-            environment,
-            config.persistence.logDirectory(),
-            config.persistence.appendfilename.value());
-    if (previous.restore()) {
-      // The server has run without that AOF, and may have saved meanwhile.
-      LeftoverLog.renameIfOlder(environment, config);
-    } else {
-      LeftoverLog.renameIfStale(environment, config);
-    }
+    new StartChoice(environment, config).withAof();
+    AbandonedMark.clear(config.persistence.logDirectory());
     RedisLog redisLog = RedisLog.find(config);
     if (redisLog != null) {
       return ofRedisLog(environment, redisLog);
     }
     try {
       LastWriteTime lastWrite = LastWriteTime.in(config.persistence.logDirectory());
-      SegmentedLog log = AofSettings.open(environment, config);
+      SegmentedLog log = openLog(environment, config);
       lastWrite.recordIn(log);
       Recovery found = log.recovery();
       return new Startup(
@@ -167,6 +161,29 @@ public record Startup(
       LOG.info("a redis-server has appended to the Millrace AOF in {}", e.file());
       return ofRedisLog(environment, RedisLog.fromManifest(config));
     }
+  }
+
+  private static void refuseBackup(Config config) throws IOException {
+    Path log = config.persistence.logDirectory();
+    Path directory =
+        (Files.isSymbolicLink(log) && Files.exists(log) ? log.toRealPath() : log)
+            .resolveSibling("");
+    if (BackupMark.isIn(directory)) {
+      throw new IOException(
+          directory
+              + " is a backup, which a server would change. Start in a copy of it, or in a"
+              + " directory that millrace restore has written");
+    }
+  }
+
+  private static SegmentedLog openLog(Environment environment, Config config) throws IOException {
+    return SegmentedLog.open(
+        AofSettings.options(environment, config.persistence),
+        StartTerms.of(config),
+        config.persistence.logDirectory(),
+        new UnitScanner(),
+        environment::currentTimeMillis,
+        environment.newRandom());
   }
 
   private static Startup empty(Environment environment) {

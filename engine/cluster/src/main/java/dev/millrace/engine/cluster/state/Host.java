@@ -15,6 +15,9 @@ public interface Host {
   /** What the server knows about its own fitness for a promotion. */
   ReplicaFacts facts();
 
+  /** Whether this replica must not be offered to clients, because it is delayed or stuck. */
+  boolean isHidden();
+
   /** Whether this replica is connected to its current master and applies its stream. */
   boolean isLinkUp();
 
@@ -42,7 +45,10 @@ public interface Host {
   /** The number of keys on the server. */
   long keys();
 
-  /** The number of keys in a slot; 0 if they belong to another master, as during a slot import. */
+  /**
+   * The number of keys in a slot; 0 if they belong to another master, as during a slot import.
+   * Includes deleted keys of which a failed MIGRATE may have left a copy.
+   */
   long keys(int slot);
 
   /**

@@ -62,6 +62,7 @@ public final class Node {
   long displacedMillis;
 
   long offset;
+  boolean isHidden;
 
   /**
    * True if the node is recorded as a master with slots, but described itself as a replica in its
@@ -74,8 +75,10 @@ public final class Node {
 
   Dialect dialect = Dialect.UNKNOWN;
 
-  // The next three are noted only by a node with voters, and are not saved in nodes.conf.
+  /** Only {@link Keeping#RECORD} is saved in nodes.conf. */
   Keeping keeping = Keeping.UNKNOWN;
+
+  // The next two are noted only by a node with voters, and are not saved.
 
   /** The ID of the consensus group that the node has been heard to lead; otherwise empty. */
   String group = "";
@@ -192,6 +195,11 @@ public final class Node {
     return is(NodeFlag.NO_FAILOVER) || hasFailed();
   }
 
+  /** Whether the node has been heard to belong to a consensus group. */
+  boolean hasVoters() {
+    return keeping == Keeping.RECORD;
+  }
+
   /** Whether the handshake is complete, so that the real ID is known. */
   boolean isKnown() {
     return !is(NodeFlag.HANDSHAKE);
@@ -243,6 +251,11 @@ public final class Node {
   /** The last replication offset that the node reported. */
   public long offset() {
     return offset;
+  }
+
+  /** Whether the node has reported that it is a delayed or stuck replica. */
+  public boolean isHidden() {
+    return isHidden;
   }
 
   public long pingSentMillis() {

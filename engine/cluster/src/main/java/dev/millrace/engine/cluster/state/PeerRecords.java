@@ -21,33 +21,44 @@ final class PeerRecords {
   private final DurableState durable;
   private final SlotRequests requests;
   private final SlotReleases releases;
+  private final ForgottenMoves forgotten;
 
   PeerRecords(
-      ClusterView known, DurableState durable, SlotRequests requests, SlotReleases releases) {
+      Host host,
+      ClusterView known,
+      DurableState durable,
+      SlotRequests requests,
+      SlotReleases releases) {
     this.known = known;
     this.durable = durable;
     this.requests = requests;
     this.releases = releases;
+    forgotten = new ForgottenMoves(host, known, durable);
   }
 
   /** Handles a packet around {@code handler}, which applies the sender's role and claims. */
   void received(Packet packet, Runnable handler) {
     Header header = packet.header();
-    Node from = known.stored.isKept() ? known.nodes.find(header.sender()) : null;
+    Node from = known.nodes.find(header.sender());
     if (from == null || from == known.self() || !(packet.body() instanceof Body.Nodes body)) {
       handler.run();
       return;
     }
+    noteKeeping(from, body.extensions());
+    if (!known.stored.isKept()) {
+      handler.run();
+      return;
+    }
     SlotRecord record = SlotRecord.parse(body.extensions().slotRecord().orElse(""));
-    note(from, header, body.extensions(), record);
+    note(from, header, record);
     followLeaders();
+    LeaderState before = leaderFacing(from, header);
+    if (before != null && record != null && !known.hasReservedEpoch) {
+      forgotten.onRecord(before, from, header, record);
+    }
     handler.run();
-    LeaderState leader = known.leader;
-    if (leader == null
-        || !known.self().isMaster()
-        || !known.stored.store().isWritable()
-        || !header.master().isEmpty()
-        || known.sharesGroupWith(from)) {
+    LeaderState leader = leaderFacing(from, header);
+    if (leader == null) {
       return;
     }
     if (record != null) {
@@ -62,13 +73,31 @@ final class PeerRecords {
     }
   }
 
-  private static void note(
-      Node from, Header header, Extensions extensions, @Nullable SlotRecord record) {
+  /**
+   * Returns null unless this node leads and may write, and the sender is another shard's master.
+   */
+  private @Nullable LeaderState leaderFacing(Node from, Header header) {
+    boolean isFacing =
+        known.self().isMaster()
+            && known.stored.store().isWritable()
+            && header.master().isEmpty()
+            && !known.sharesGroupWith(from);
+    return isFacing ? known.leader : null;
+  }
+
+  private void noteKeeping(Node from, Extensions extensions) {
+    boolean hadVoters = from.hasVoters();
     if (extensions.slotRecord().isPresent()) {
       from.keeping = Node.Keeping.RECORD;
     } else if (!extensions.isWithheld()) {
       from.keeping = Node.Keeping.TABLE;
     }
+    if (from.hasVoters() != hadVoters) {
+      durable.changed();
+    }
+  }
+
+  private static void note(Node from, Header header, @Nullable SlotRecord record) {
     if (record != null) {
       from.group = record.group();
     }

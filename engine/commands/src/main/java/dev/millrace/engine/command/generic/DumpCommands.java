@@ -18,6 +18,7 @@ import dev.millrace.engine.command.SkippedKeys;
 import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
+import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.keyspace.ExpiryMode;
 import dev.millrace.engine.keyspace.KeyListener;
 import dev.millrace.engine.keyspace.SkippedData;
@@ -38,7 +39,7 @@ import org.slf4j.LoggerFactory;
 /**
  * DUMP and RESTORE. RESTORE is rewritten in two ways before it is propagated. A TTL becomes an
  * absolute expiry time (ABSTTL). A payload in a newer RDB format is converted to the format of
- * Redis 7.0.
+ * Redis 7.0, which for a hash with expiring fields takes {@link RestoredFields}.
  *
  * <p>Owned by: executor thread.
  */
@@ -199,6 +200,13 @@ final class DumpCommands implements CommandGroup {
     call.notify(KeyspaceEvents.GENERIC, "restore", 1);
     Overwrites.after(call, 1, before);
     call.reply().ok();
+    if (Entry.hasExpiringFields(entry)
+        && !call.isReplayed()
+        && RestoredFields.encodePlain(call, entry, payload, compresses.getAsBoolean())) {
+      propagate(call, expireAt, true);
+      RestoredFields.propagateExpiries(call, entry);
+      return;
+    }
     boolean rewritten = downgradePayload(call, entry);
     if (rewritten || (expireAt != Database.NO_EXPIRY && !absolute)) {
       propagate(call, expireAt, rewritten);
@@ -212,7 +220,7 @@ final class DumpCommands implements CommandGroup {
    * @return whether {@link #payload} now holds the converted value
    */
   private boolean downgradePayload(Call call, long entry) {
-    return payload.needsReencoding(entry)
+    return payload.needsReencoding()
         && !call.client().isMasterOrInternal()
         && payload.encode(entry, types(call), compresses.getAsBoolean());
   }
@@ -252,9 +260,12 @@ final class DumpCommands implements CommandGroup {
     if (ttl == 0) {
       return Database.NO_EXPIRY;
     }
-    // As in Redis, if now + TTL overflows, the expiry wraps into the past and the key is not
-    // created.
-    return absolute ? ttl : Math.max(0, ttl + call.writtenMillis());
+    if (absolute) {
+      return ttl;
+    }
+    // In Redis the sum wraps into the past, so that MIGRATE loses a key with the latest expiry.
+    long written = call.writtenMillis();
+    return Math.min(ttl, Long.MAX_VALUE - written) + written;
   }
 
   private void decode(Call call) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.consensus.slots.Faults.Blow;
 import dev.millrace.engine.consensus.slots.Faults.Cut;
 import dev.millrace.engine.simulation.disk.SimulatedDisk;
-import dev.millrace.engine.simulation.machine.Route;
 import dev.millrace.engine.simulation.machine.Service;
 import dev.millrace.engine.simulation.machine.World;
 import java.nio.file.Files;
@@ -15,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Chosen orders of events in a slot move, in the simulation of {@link SlotMovesTest}. */
@@ -69,14 +69,37 @@ class SlotStoriesTest {
     });
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"NONE", "KILL_LEADER", "REWRITE_AND_CRASH_ALL"})
+  void l5_aDeletedKeyShouldNotReturnFromTheCopyOfAFailedMigrate(Blow blow) {
+    play(story -> {
+      story.delayMigrate();
+      story.world.sleep(Duration.ofSeconds(21));
+      story.clients.delete(story.slot);
+      story.faults.strike(blow, story.source, OUTAGE);
+      story.settle();
+
+      assertThat(story.mover.migrate(story.slot, story.source, story.target)).isTrue();
+    });
+  }
+
+  @Test
+  void l5_aDelayedMigrateShouldNotOverwriteALaterValue() {
+    play(story -> {
+      story.delayMigrate();
+      assertThat(story.mover.migrate(story.slot, story.source, story.target)).isTrue();
+      story.clients.change(story.slot);
+      story.world.sleep(Duration.ofSeconds(21));
+    });
+  }
+
   @Test
   void aMigrateThatEndsOnAFollowerShouldSayThatItHasCopiedItsKeys() {
     play(story -> {
       story.open();
       Service leader = story.source.leader();
       story.cluster.require(leader, "CONFIG SET consensus-follower-reads yes");
-      Route toTarget = story.world.route(leader.host, story.target.leader().host);
-      toTarget.stall();
+      story.faults.delayNextRestore(Duration.ofMillis(200));
       String command = "MIGRATE " + story.target.leader().host.address() + " 6379 {b}0 0 9000";
       StringBuilder reply = new StringBuilder();
       var _ = story.world.spawn("MIGRATE", () -> reply.append(leader.call(command.split(" ", -1))));
@@ -84,8 +107,6 @@ class SlotStoriesTest {
       var _ =
           story.world.spawn(
               "takeover", () -> story.faults.strike(Blow.HAND_OVER, story.source, OUTAGE));
-      story.world.sleep(Duration.ofMillis(100));
-      toTarget.resume();
       story.world.sleep(OUTAGE);
 
       assertThat(reply).contains("copied but not deleted");
@@ -157,6 +178,62 @@ class SlotStoriesTest {
       leader.start();
       story.settle();
       assertThat(story.mover.migrate(story.slot, story.source, story.target)).isTrue();
+    });
+  }
+
+  @Test
+  void aTargetThatIsTakenOverShouldReopenASlotThatItsRecordLacks() {
+    play(story -> {
+      Service follower = story.target.followers().getFirst();
+      follower.kill();
+      story.world.sleep(OUTAGE);
+      story.open();
+      story.forceTakeover(story.target, follower);
+
+      assertThat(story.mover.moveKeys(story.slot, story.source, story.target, 2)).isTrue();
+    });
+  }
+
+  @Test
+  void l5_aSourceThatIsTakenOverShouldNotTakeBackASlotWhoseReleaseItLacks() {
+    play(story -> {
+      story.moveAllKeys();
+      Service follower = story.source.followers().getFirst();
+      follower.kill();
+      story.world.sleep(OUTAGE);
+      story.cluster.require(story.target.leader(), "CLUSTER BUMPEPOCH");
+      assertThat(story.assignOn(story.target)).isTrue();
+      // The successor hears the greatest epoch from a third node, but not the target's claim.
+      story.faults.begin(Cut.SHARD_FROM_BUS, story.target, Duration.ofSeconds(8));
+      story.forceTakeover(story.source, follower);
+      story.settle();
+
+      assertThat(story.cluster.ownerOf(story.slot)).isEqualTo(story.target);
+    });
+  }
+
+  @Test
+  void theRunbookShouldRebuildAShardFromItsData() {
+    play(story -> {
+      Service node = story.source.leader();
+      story.source.nodes().forEach(Service::kill);
+      story.cluster.all.remove(story.source);
+      for (Service other : story.cluster.nodes()) {
+        for (Service lost : story.source.nodes()) {
+          story.cluster.order(other, "CLUSTER FORGET " + story.cluster.idOf(lost));
+        }
+      }
+      Files.delete(node.disk.mount().getPath("/data/nodes.conf"));
+      Files.delete(node.disk.mount().getPath("/data/appendonlydir/consensus.node"));
+      node.start();
+      story.world.sleep(OUTAGE);
+
+      story.cluster.require(
+          node, "CLUSTER ADDSLOTSRANGE 0 %d %d 5460".formatted(story.slot - 1, story.slot + 1));
+      story.cluster.meet(node, story.target.leader());
+      story.world.sleep(OUTAGE);
+      story.cluster.order(node, "MILLRACE CONSENSUS TAKEOVER FORCE");
+      story.cluster.all.add(new Shard("source", List.of(node), story.cluster.register));
     });
   }
 
@@ -457,12 +534,21 @@ class SlotStoriesTest {
       faults = new Faults(cluster);
       cluster.create(3);
       clients = new Clients(cluster, List.of("b"));
-      mover = new Mover(cluster, clients, _ -> {});
+      mover = new Mover(cluster, _ -> {});
       slot = clients.slotOf("b");
     }
 
     void open() {
       assertThat(mover.open(slot, source, target)).isTrue();
+    }
+
+    /** Sends a MIGRATE that times out, and whose keys arrive after 20 seconds. */
+    void delayMigrate() {
+      open();
+      faults.delayNextRestore(Duration.ofSeconds(20));
+      String command =
+          "MIGRATE %s 6379  0 500 REPLACE KEYS {b}0 {b}1".formatted(target.leader().host.address());
+      assertThat(cluster.order(source.leader(), command)).asString().contains("IOERR");
     }
 
     void moveHalf() {
@@ -481,6 +567,25 @@ class SlotStoriesTest {
 
     boolean assignOn(Shard shard) {
       return mover.setSlot(Step.ASSIGN_FIRST, shard, slot, "NODE", target);
+    }
+
+    /** Takes a shard over on a follower that was stopped, and starts the others afterwards. */
+    void forceTakeover(Shard shard, Service follower) throws Exception {
+      shard.nodes().forEach(Service::kill);
+      follower.start();
+      world.sleep(Duration.ofSeconds(2));
+      cluster.order(follower, "MILLRACE CONSENSUS TAKEOVER FORCE");
+      world.await("the takeover", OUTAGE, () -> shard.leader() == follower);
+      faults.awaitEnd();
+      world.sleep(OUTAGE);
+      shard.followers().forEach(Service::wipe);
+      for (Service lost : shard.followers()) {
+        cluster
+            .nodes()
+            .forEach(node -> cluster.order(node, "CLUSTER FORGET " + cluster.idOf(lost)));
+      }
+      shard.followers().forEach(Service::start);
+      cluster.awaitHealthy();
     }
 
     void settle() throws Exception {

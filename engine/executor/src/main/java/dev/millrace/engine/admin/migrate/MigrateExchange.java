@@ -40,7 +40,24 @@ final class MigrateExchange implements AutoCloseable {
    * @param error the error reply for the client, or null on success
    * @param acknowledged indexes of the keys that the target acknowledged
    */
-  record Outcome(@Nullable String error, BitSet acknowledged) {}
+  record Outcome(@Nullable String error, BitSet acknowledged) {
+    /** Nothing was sent. Call {@link #run} again once this server has confirmed that it leads. */
+    boolean isOnlyConnected() {
+      return error == null && acknowledged.isEmpty();
+    }
+  }
+
+  /**
+   * Which connection may carry the keys. A target with voters fences a delayed transfer by the age
+   * of its connection, so a leader confirms its lease between connecting and sending.
+   */
+  enum Route {
+    ANY,
+    CACHED_OR_CONFIRMED,
+    /** Only a new connection fences the earlier transfers of the same keys. */
+    CONFIRMED,
+    JUST_CONFIRMED
+  }
 
   private interface Request {
     void writeTo(MigrateConnection connection) throws IOException;
@@ -57,6 +74,7 @@ final class MigrateExchange implements AutoCloseable {
   private @Nullable String error;
   private String ioError = NOT_WRITTEN;
   private int replies;
+  private Route route = Route.ANY;
 
   /**
    * Creates an exchange that has no keys yet.
@@ -73,15 +91,20 @@ final class MigrateExchange implements AutoCloseable {
     this.restore = ascii(clusterMode ? "RESTORE-ASKING" : "RESTORE");
   }
 
-  /** Adds a key to be restored on the target. Consumes the payload, as {@link Staging#move}. */
-  void restore(byte[] key, long ttlMillis, long payload, long bytes, boolean replaces) {
+  /**
+   * Adds a key to be restored on the target. Consumes the payload, as {@link Staging#move}.
+   *
+   * @param isAbsolute whether {@code ttlMillis} is a Unix time
+   */
+  void restore(
+      byte[] key, long ttlMillis, boolean isAbsolute, long payload, long bytes, boolean replaces) {
     Region value = new Region(bytes);
     Staging.move(payload, value.address(), bytes);
     values.add(value);
     heldBytes.addAndGet(bytes);
     restores.add(connection -> {
       RequestWriter out = connection.client().requests();
-      out.beginCommand(replaces ? 5 : 4);
+      out.beginCommand(4 + (replaces ? 1 : 0) + (isAbsolute ? 1 : 0));
       out.argument(restore);
       out.argument(key);
       out.argument(ascii(Long.toString(ttlMillis)));
@@ -89,7 +112,14 @@ final class MigrateExchange implements AutoCloseable {
       if (replaces) {
         out.argument(ascii("REPLACE"));
       }
+      if (isAbsolute) {
+        out.argument(ascii("ABSTTL"));
+      }
     });
+  }
+
+  void route(Route allowed) {
+    route = allowed;
   }
 
   private void write(Region value, MigrateConnection connection) throws IOException {
@@ -121,14 +151,24 @@ final class MigrateExchange implements AutoCloseable {
     values.clear();
   }
 
-  /** Sends all keys and reads the replies; closes the exchange. */
+  /** Sends all keys and reads the replies. Closes the exchange, unless it has only connected. */
   Outcome run() {
-    try (this) {
-      MigrateConnection cached = connections.reuse(target);
+    boolean isPaused = false;
+    try {
+      MigrateConnection cached = route == Route.CONFIRMED ? null : connections.reuse(target);
       if (cached == null || !sendOnCached(cached)) {
-        sendOnNew();
+        if (route == Route.JUST_CONFIRMED) {
+          error = ioError;
+        } else {
+          sendOnNew();
+          isPaused = route == Route.JUST_CONFIRMED;
+        }
       }
       return new Outcome(error, acknowledged);
+    } finally {
+      if (!isPaused) {
+        close();
+      }
     }
   }
 
@@ -159,10 +199,14 @@ final class MigrateExchange implements AutoCloseable {
     }
     try {
       send(connection, handshake(), new BitSet());
-      if (error == null) {
+      if (error != null) {
+        connection.close();
+      } else if (route == Route.ANY) {
         sendKeys(connection);
       } else {
-        connection.close();
+        connections.closeAllTo(target);
+        connections.cache(target, connection);
+        route = Route.JUST_CONFIRMED;
       }
     } catch (IOException e) {
       connection.close();
