@@ -367,6 +367,8 @@ public final class MigrateCommand implements CommandGroup {
           if (clients.demotions() != running.demotions()) {
             // A follower would replace the reply by a refusal, as if no key had been sent.
             client.sawData(false);
+          } else if (!running.toDelete().isEmpty()) {
+            client.ranWrite();
           }
           if (error == null) {
             client.reply().ok();
