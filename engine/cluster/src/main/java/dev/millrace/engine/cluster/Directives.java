@@ -6,6 +6,7 @@ import dev.millrace.engine.cluster.wire.NodeText;
 import dev.millrace.engine.cluster.wire.Profile;
 import dev.millrace.engine.config.ClusterSettings;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.Directive;
 import dev.millrace.engine.config.NumberDirective;
 import dev.millrace.engine.config.ReplicaOf;
 
@@ -39,6 +40,12 @@ record Directives(Config config) implements Settings {
   @Override
   public boolean allowReplicaMigration() {
     return cluster().allowReplicaMigration.value();
+  }
+
+  @Override
+  public boolean hasChangeStream() {
+    Directive key = config.find("change-stream-key");
+    return key != null && !key.text().isEmpty();
   }
 
   @Override

@@ -119,7 +119,8 @@ final class Claims {
         mayFollow
             && !taken.isEmpty()
             && !known.self().shard().hasSlots()
-            && (settings.allowReplicaMigration() || taken.equals(claimed));
+            && (settings.allowReplicaMigration() || taken.equals(claimed))
+            && !wouldEndChangeStream(master, taken.equals(claimed));
     if (replaced) {
       LOG.info(
           "Node {} now owns all slots of this shard. Reconfiguring myself as its replica", master);
@@ -127,6 +128,13 @@ final class Claims {
     } else {
       lost.stream().forEach(slot -> giveUp(slot, master));
     }
+  }
+
+  /** A node that has not announced its shard yet counts as a successor if it has no other slots. */
+  private boolean wouldEndChangeStream(Node master, boolean hasOnlyOurSlots) {
+    return settings.hasChangeStream()
+        && !master.shardId().equals(known.self().shardId())
+        && (!hasOnlyOurSlots || master.keeping != Keeping.UNKNOWN);
   }
 
   private void giveUp(int slot, Node master) {

@@ -247,6 +247,8 @@ final class PacketHandler {
       }
       if (!from.deniesPromotion) {
         boolean wasOwnReplica = from.master() == known.self();
+        // The shard tells a failover from a slot move. A promoted replica keeps its master's.
+        updateShard(from, nodes.extensions().shardId());
         updateRole(from, header);
         if (wasOwnReplica && from.isMaster()) {
           handlers.claims.promoted(from, header.configEpoch(), header.slots());
@@ -258,12 +260,15 @@ final class PacketHandler {
     }
   }
 
-  private void handleExtensions(Node from, Extensions extensions) {
-    String shardId = extensions.shardId();
+  private void updateShard(Node from, String shardId) {
     if (from.isMaster() && !shardId.isEmpty() && !shardId.equals(from.shardId())) {
       from.shardId(shardId);
       durable.changed();
     }
+  }
+
+  private void handleExtensions(Node from, Extensions extensions) {
+    updateShard(from, extensions.shardId());
     // Keep the names and addresses that a peer announced before its restart.
     if (!extensions.isWithheld() && !from.profile().equals(extensions.profile())) {
       from.profile(extensions.profile());

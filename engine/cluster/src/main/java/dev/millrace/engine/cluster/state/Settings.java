@@ -22,6 +22,9 @@ public interface Settings {
 
   boolean allowReplicaMigration();
 
+  /** Whether readers follow this node's change stream, which ends if it joins another shard. */
+  boolean hasChangeStream();
+
   boolean replicaNoFailover();
 
   boolean requireFullCoverage();

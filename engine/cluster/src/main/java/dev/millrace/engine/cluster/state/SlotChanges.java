@@ -168,8 +168,9 @@ public final class SlotChanges {
     }
     known.slots.assign(slot, owner);
     durable.changed();
-    // With voters, an emptied group stays a shard of its own.
-    boolean mayFollow = settings.allowReplicaMigration() && !host.isLedByVoters();
+    // With voters or a change stream, an emptied shard stays one.
+    boolean mayFollow =
+        settings.allowReplicaMigration() && !host.isLedByVoters() && !settings.hasChangeStream();
     if (wasOurs && owner != self && !self.hasSlots() && mayFollow) {
       LOG.info("Lost my last slot to {}. Reconfiguring myself as its replica", owner);
       roles.follow(owner);

@@ -52,6 +52,29 @@ class ClaimsTest {
   }
 
   @Test
+  void aMasterWithAChangeStreamShouldStayAMasterAfterItsLastSlotHasMoved() {
+    member.host.hasChangeStream = true;
+    member.assign(member.self, 1, 7);
+    member.claims.onClaim(claimant, 6, Member.slots(3, 7));
+    assertThat(member.self.isMaster()).isTrue();
+    assertThat(member.host.dropped).isEqualTo(Member.slots(7));
+
+    member.assign(member.self, 7, 8);
+    member.slotChanges.setOwner(8, claimant.id());
+    assertThat(member.self.isMaster()).isTrue();
+  }
+
+  @Test
+  void aMasterWithAChangeStreamShouldFollowItsSuccessor() {
+    member.host.hasChangeStream = true;
+    member.assign(member.self, 1, 7);
+    claimant.keeping = Node.Keeping.TABLE;
+    claimant.shardId(member.self.shardId());
+    member.claims.onClaim(claimant, 6, Member.slots(3, 7));
+    assertThat(member.self.master()).isEqualTo(claimant);
+  }
+
+  @Test
   void shouldDeleteTheKeysOfLostSlotsIfOtherSlotsRemain() {
     member.assign(member.self, 1, 7, 8, 9);
     member.claims.onClaim(claimant, 6, Member.slots(3, 7, 8));

@@ -19,6 +19,7 @@ final class FakeHost extends QuietHost {
   @Nullable String obstacle;
   boolean holdsWrites;
   boolean hasVoters;
+  boolean hasChangeStream;
   boolean stuck;
   boolean linkUp = true;
   final BitSet left = new BitSet();

@@ -200,6 +200,11 @@ final class Member implements Settings {
   }
 
   @Override
+  public boolean hasChangeStream() {
+    return host.hasChangeStream;
+  }
+
+  @Override
   public boolean allowReplicaMigration() {
     return true;
   }
