@@ -31,6 +31,7 @@ public final class AbandonedMark {
   private final AofLifeCycle lifeCycle;
   private final BackgroundThread thread;
   private State state = State.UNMARKED;
+  private volatile boolean hasHadAof;
 
   AbandonedMark(PersistenceSettings settings, AofLifeCycle lifeCycle, BackgroundThread thread) {
     this.settings = settings;
@@ -40,6 +41,9 @@ public final class AbandonedMark {
 
   /** Makes the mark follow {@code appendonly}. A later call retries a change that has failed. */
   void update() {
+    if (lifeCycle.isForRestart() && lifeCycle.state() != LogState.STARTING) {
+      hasHadAof = true;
+    }
     State wanted = isWanted() ? State.MARKED : State.UNMARKED;
     if (state == wanted || state == State.CHANGING || lifeCycle.state() == LogState.STARTING) {
       return;
@@ -59,9 +63,12 @@ public final class AbandonedMark {
         });
   }
 
-  /** Whether the server has a persistent AOF, and {@code appendonly} was turned off. Any thread. */
+  /**
+   * Whether {@code appendonly} was turned off for a persistent AOF, which an AOF in memory may have
+   * replaced since. Any thread.
+   */
   boolean isWanted() {
-    return lifeCycle.isForRestart() && !lifeCycle.isAppendonlyOn();
+    return lifeCycle.isForRestart() ? !lifeCycle.isAppendonlyOn() : hasHadAof;
   }
 
   /** Whether the AOF in a directory is marked. */

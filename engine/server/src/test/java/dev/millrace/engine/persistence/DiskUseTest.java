@@ -72,6 +72,8 @@ class DiskUseTest {
     replicate(master, replica, "secret");
     assertThat(holds(master, "/data/appendonlydir", "stored")).isTrue();
     assertThat(holds(master, "/data/appendonlydir", "secret")).isFalse();
+    SimulatedServer.sleepMillis(2000);
+    assertThat(master.disk.list("/data/appendonlydir/ledger")).containsKey("abandoned");
 
     master.client().text("CONFIG", "SET", "appendonly", "yes");
     eventually(() -> holds(master, "/data/appendonlydir", "secret"));
