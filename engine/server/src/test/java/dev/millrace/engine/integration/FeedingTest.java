@@ -118,7 +118,7 @@ class FeedingTest {
     SimulatedServer replica = replicaOf(master);
     master.disk.device().hangAfter(0);
 
-    master.client().text("SET", "k", "v");
+    master.connect().send("SET", "k", "v");
     sleepMillis(500);
     assertThat(replica.client().call("GET", "k")).isNull();
     sleepMillis(1000);

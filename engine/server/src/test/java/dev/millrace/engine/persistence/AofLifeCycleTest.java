@@ -34,7 +34,7 @@ class AofLifeCycleTest {
   private static String writeUntilRefused(SimulatedServer server) {
     String[] reply = {""};
     eventually(() -> {
-      reply[0] = server.client().wire("RPUSH", "list", "v".repeat(3000));
+      reply[0] = server.tryWrite("RPUSH", "list", "v".repeat(3000));
       return reply[0].startsWith("-");
     });
     return reply[0];
@@ -272,7 +272,7 @@ class AofLifeCycleTest {
     client.text("MULTI");
     client.text("SET", "own", "v");
     client.text("REPLICAOF", "NO", "ONE");
-    client.call("EXEC");
+    client.send("EXEC");
     sleepMillis(100);
     replica.kill();
     replica.disk.device().repair();
@@ -362,7 +362,7 @@ class AofLifeCycleTest {
   void aForcedShutdownShouldNotWaitForAHungDisk(String saving) {
     SimulatedServer server = SimulatedServer.start();
     server.disk.device().hangAfter(0);
-    server.client().text("SET", "k", "v");
+    assertThat(server.tryWrite("SET", "k", "v")).isEmpty();
 
     server.connect().send("SHUTDOWN", saving, "FORCE");
     sleepMillis(6000);

@@ -174,6 +174,20 @@ public final class SimulatedServer implements Peer, AutoCloseable {
     }
   }
 
+  /**
+   * Sends a write on a connection of its own. Returns the raw reply, or an empty string if there is
+   * none within a second, because the disk does not take the write.
+   */
+  public String tryWrite(Object... arguments) {
+    try (RespClient writer = connect()) {
+      writer.send(arguments);
+      for (int millis = 0; millis < 1000 && !writer.hasInput(); millis++) {
+        sleepMillis(1);
+      }
+      return writer.hasInput() ? writer.readWire() : "";
+    }
+  }
+
   /** The concatenated server logs of all runs of this server. */
   @Override
   public String log() {
