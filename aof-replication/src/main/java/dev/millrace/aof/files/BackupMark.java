@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 
@@ -26,7 +27,7 @@ public final class BackupMark {
     Path file = directory.resolve(FILE);
     Files.deleteIfExists(file);
     FileTime created = attributes(Files.createFile(file)).creationTime();
-    Files.writeString(file, identity(file));
+    WholeFile.prepare(file, identity(file).getBytes(StandardCharsets.ISO_8859_1));
     // Without creation times, a file system reports this time in their place.
     Files.setLastModifiedTime(file, created);
   }
@@ -35,7 +36,8 @@ public final class BackupMark {
   public static boolean isIn(Path directory) throws IOException {
     Path file = directory.resolve(FILE);
     return Files.isRegularFile(file)
-        && new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1).equals(identity(file));
+        && new String(WholeFile.readIfExists(file), StandardCharsets.ISO_8859_1)
+            .equals(identity(file));
   }
 
   private static String identity(Path file) throws IOException {
@@ -46,6 +48,6 @@ public final class BackupMark {
   }
 
   private static BasicFileAttributes attributes(Path file) throws IOException {
-    return Files.readAttributes(file, BasicFileAttributes.class);
+    return Files.getFileAttributeView(file, BasicFileAttributeView.class).readAttributes();
   }
 }

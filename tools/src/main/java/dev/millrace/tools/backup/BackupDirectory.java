@@ -14,6 +14,7 @@ import dev.millrace.tools.aof.DirectoryLocation;
 import dev.millrace.tools.aof.RestorePoint;
 import dev.millrace.tools.store.LocalFiles;
 import java.io.IOException;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -65,7 +66,10 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
     partial.restore();
     correctManifest();
     try {
-      BackupMark.set(data);
+      // Only the operating system's files have inodes.
+      if (data.getFileSystem().equals(FileSystems.getDefault())) {
+        BackupMark.set(data);
+      }
     } catch (IOException e) {
       // On a full disk, the backup must still be able to prune.
       report.accept("cannot mark the directory as a backup: " + FileErrors.of(e));
