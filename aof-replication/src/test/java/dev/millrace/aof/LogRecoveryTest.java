@@ -27,7 +27,6 @@ class LogRecoveryTest {
   static final String MANIFEST = Manifest.fileName(LogFixture.OPTIONS.name());
 
   private static final RecoveryOptions AS_REPLICA = new RecoveryOptions(false, true);
-  private static final RecoveryOptions REJECT_TRUNCATED = new RecoveryOptions(true, false);
 
   private final TestStream stream = new TestStream(1);
 
@@ -43,8 +42,8 @@ class LogRecoveryTest {
     return reopen(store, ledgers, RecoveryOptions.DEFAULTS);
   }
 
-  private static SegmentedLog reopen(
-      MemoryStore store, Ledger.Source ledgers, RecoveryOptions terms) throws IOException {
+  static SegmentedLog reopen(MemoryStore store, Ledger.Source ledgers, RecoveryOptions terms)
+      throws IOException {
     return new LogRecovery(
             LogFixture.OPTIONS,
             terms,
@@ -243,106 +242,6 @@ class LogRecoveryTest {
     fixture.store.put(fixture.lastSegment(), corrupt);
     assertThatThrownBy(() -> reopen(fixture.store.copy(), fixture.ledger.reopened()))
         .isInstanceOf(LogDamagedException.class);
-  }
-
-  @Test
-  void shouldLoadATruncatedAofEvenIfTheLostDataWasFsynced() throws IOException {
-    LogFixture fixture = LogFixture.threeSegments(stream);
-    fixture.writer.finish(0);
-    String last = fixture.lastSegment();
-    byte[] whole = fixture.store.get(last);
-    long start = stream.end() - whole.length;
-    for (boolean zeros : new boolean[] {false, true}) {
-      for (int left = 0; left < whole.length; left += 7) {
-        byte[] shorter = Arrays.copyOf(whole, left);
-        MemoryStore store = fixture.store.copy();
-        store.put(last, zeros ? Arrays.copyOf(shorter, whole.length) : shorter);
-        long expected = stream.boundaryBefore(start + left);
-        expectLostEnd(fixture, store, expected);
-      }
-    }
-  }
-
-  @Test
-  void shouldLoadEarlierSegmentsWhenTheLastOnesAreMissing() throws IOException {
-    LogFixture fixture = LogFixture.threeSegments(stream);
-    fixture.writer.finish(0);
-    List<SegmentInfo> segments = fixture.log.segments();
-    MemoryStore store = fixture.store.copy();
-    store.delete(segments.get(2).name().fileName());
-    expectLostEnd(fixture, store.copy(), segments.get(2).range().start());
-    store.delete(segments.get(1).name().fileName());
-    expectLostEnd(fixture, store.copy(), segments.get(1).range().start());
-    // With no segment left, startup must fail.
-    store.delete(segments.get(0).name().fileName());
-    assertThatThrownBy(() -> reopen(store, fixture.ledger.reopened()))
-        .isInstanceOf(LogDamagedException.class)
-        .hasMessageContaining("is missing");
-  }
-
-  @Test
-  void aMasterShouldStartWithoutItsLastSegmentOnlyAfterATruncation() throws IOException {
-    RecoveryOptions asMaster = new RecoveryOptions(true, true, false);
-    LogFixture fixture = LogFixture.threeSegments(stream);
-    fixture.writer.finish(0);
-    long start = fixture.log.segments().get(2).range().start();
-    MemoryStore store = fixture.store.copy();
-    store.delete(fixture.lastSegment());
-    assertThatThrownBy(() -> reopen(store, fixture.ledger.reopened().source(), asMaster))
-        .isInstanceOf(LogDamagedException.class)
-        .hasMessageContaining("millrace aof truncate /memory " + start);
-
-    MemoryLedger ledger = fixture.ledger.reopened();
-    LogTruncation.truncate(
-        LogFixture.OPTIONS, store, ledger.source(), new RespScanner(), () -> 0, start);
-
-    SegmentedLog log = reopen(store, ledger.reopened().source(), asMaster);
-    assertThat(LogFixture.replayed(log, 0)).isEqualTo(stream.bytes(0, start));
-  }
-
-  @Test
-  void shouldLoadEarlierSegmentsWhenTheLastOneIsEmptyOrZeroed() throws IOException {
-    LogFixture fixture = LogFixture.threeSegments(stream);
-    fixture.writer.finish(0);
-    List<SegmentInfo> segments = fixture.log.segments();
-    String middle = segments.get(1).name().fileName();
-    byte[] whole = fixture.store.get(middle);
-    for (byte[] left : List.of(Arrays.copyOf(whole, 50), zeroed(whole, 50))) {
-      for (int length : new int[] {0, 100}) {
-        MemoryStore store = fixture.store.copy();
-        store.put(middle, left);
-        store.put(segments.get(2).name().fileName(), new byte[length]);
-        expectLostEnd(fixture, store, stream.boundaryBefore(segments.get(1).range().start() + 50));
-      }
-    }
-  }
-
-  private static byte[] zeroed(byte[] whole, int from) {
-    return Arrays.copyOf(Arrays.copyOf(whole, from), whole.length);
-  }
-
-  /** Asserts that a truncated AOF loads only with aof-load-truncated yes, and logs a warning. */
-  private void expectLostEnd(LogFixture fixture, MemoryStore store, long expected)
-      throws IOException {
-    String when = "an end at " + expected;
-    assertThatThrownBy(
-            () -> reopen(store.copy(), fixture.ledger.reopened().source(), REJECT_TRUNCATED))
-        .as(when)
-        .isInstanceOf(LogDamagedException.class)
-        .hasMessageContaining("aof-load-truncated is no");
-    MemoryLedger ledger = fixture.ledger.reopened();
-    SegmentedLog log = reopen(store, ledger);
-    assertThat(log.recovery().end()).as(when).isEqualTo(expected);
-    assertThat(LogFixture.replayed(log, 0)).isEqualTo(stream.bytes(0, expected));
-    assertThat(log.recovery().report())
-        .anyMatch(line -> line.contains("aof-load-truncated is yes"));
-    assertThat(log.history().validUpTo(fixture.log.history().id())).isEqualTo(expected);
-    // New writes reuse the truncated offsets. They must not be checked against the old checksums.
-    LogFixture next = new LogFixture(store.copy(), ledger.reopened(), LogFixture.OPTIONS);
-    assertThat(next.log.recovery().report()).as(when).isEmpty();
-    next.write(TestStream.select(1));
-    next.writer.finish(1);
-    assertThat(reopen(next.store.copy(), next.ledger.reopened()).recovery().report()).isEmpty();
   }
 
   @Test

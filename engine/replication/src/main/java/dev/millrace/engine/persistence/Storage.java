@@ -105,15 +105,7 @@ public final class Storage implements StorageAtShutdown {
             requests,
             () -> SnapshotSettings.options(environment, config.persistence, this::snapshotRate));
     snapshots.libraries(core.scripts().libraries()::sources);
-    RdbSaves saves =
-        new RdbSaves(
-            snapshots,
-            config.persistence::rdbFile,
-            () -> headers.ofFile(position.offset()),
-            dumps,
-            position::history,
-            core.startedMillis(),
-            dataset.clock::wallMillis);
+    RdbSaves saves = newSaves(headers);
     replacedDatasets = new ReplacedDatasets(config, snapshots, position, headers);
     digests =
         new DigestsAtOffset(
@@ -172,13 +164,27 @@ public final class Storage implements StorageAtShutdown {
     catchUpPressure = new CatchUpPressure(store, snapshots, rewrites);
     writeTimes = new WriteTimes(environment, store, dataset.clock, requests::submit);
     diskWatch = new DiskWatch(store, pressure);
-    handOff =
-        new JournalHandOff(
-            store, () -> config.network.executorAffinity.value() && requests.isLoadLight());
+    handOff = new JournalHandOff(store, this::sharesExecutorsCore);
     ReplyOrder order = new ReplyOrder(config.persistence, core.clients(), lifeCycle, handOff::wake);
     gate = new ReplyGate(order, store.stream(), lifeCycle::acknowledgeableOffset, core.commit());
     replyDeadline = new ReplyDeadline(order, lifeCycle, snapshots);
     lifeCycle.beforeRestart(replyDeadline::aofReplaced);
+  }
+
+  private RdbSaves newSaves(RdbHeaders headers) {
+    DatasetPosition position = store.position();
+    return new RdbSaves(
+        snapshots,
+        core.config().persistence::rdbFile,
+        () -> headers.ofFile(position.offset()),
+        dumps,
+        position::history,
+        core.startedMillis(),
+        core.dataset().clock::wallMillis);
+  }
+
+  private boolean sharesExecutorsCore() {
+    return core.config().network.executorAffinity.value() && core.requests().isLoadLight();
   }
 
   private Rewrites newRewrites() {

@@ -13,6 +13,7 @@ import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.persistence.AofDurability;
 import dev.millrace.engine.persistence.CurrentAof;
 import dev.millrace.engine.persistence.DatasetPosition;
+import dev.millrace.engine.persistence.StreamStore;
 import dev.millrace.engine.pipeline.CommitOffset;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.ReplicationStream;
@@ -59,11 +60,10 @@ public final class ReplicaLinks implements Periodic {
   private long lastPingMillis;
   private final Cooldown tickInterval = new Cooldown(SECOND_MILLIS);
 
-  /** Creates the replication state, taking the replication IDs from {@code position}. */
+  /** Creates the replication state, taking the replication IDs from {@code store}. */
   ReplicaLinks(
-      ReplicationStream stream,
+      StreamStore store,
       ReplicaFeeds feeds,
-      DatasetPosition position,
       Clients clients,
       FullSyncs fullSyncs,
       RequestRing ring,
@@ -73,9 +73,9 @@ public final class ReplicaLinks implements Periodic {
       LongSupplier clockMillis) {
     this.environment = ring.environment();
     this.clockMillis = clockMillis;
-    this.stream = stream;
+    this.stream = store.stream();
     this.feeds = feeds;
-    this.position = position;
+    this.position = store.position();
     this.clients = clients;
     this.ring = ring;
     this.settings = settings;
@@ -115,8 +115,11 @@ public final class ReplicaLinks implements Periodic {
             rdbChannels,
             clients,
             boundaries,
-            stockReplicas,
             settings);
+  }
+
+  PromotableStockReplicas stockReplicas() {
+    return stockReplicas;
   }
 
   /** The AOF and its journal. */

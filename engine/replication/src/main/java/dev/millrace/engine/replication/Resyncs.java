@@ -55,7 +55,6 @@ final class Resyncs {
   private final Clients clients;
   private final ReplicationOptions settings;
   private final CommandBoundaries boundaries;
-  private final PromotableStockReplicas stockReplicas;
 
   private long fullSyncCount;
   private long partialOkCount;
@@ -70,7 +69,6 @@ final class Resyncs {
       RdbChannels rdbChannels,
       Clients clients,
       CommandBoundaries boundaries,
-      PromotableStockReplicas stockReplicas,
       ReplicationOptions settings) {
     this.master = master;
     this.stream = stream;
@@ -82,7 +80,6 @@ final class Resyncs {
     this.clients = clients;
     this.settings = settings;
     this.boundaries = boundaries;
-    this.stockReplicas = stockReplicas;
   }
 
   long fullSyncCount() {
@@ -149,7 +146,7 @@ final class Resyncs {
   private void answer(Psync psync, boolean betweenCommands) {
     Replica replica = psync.replica();
     ResyncRequest request = request(psync.connection(), psync.id(), psync.start(), betweenCommands);
-    ResyncDecision decision = stockReplicas.decide(replica, request, psync.nowMillis());
+    ResyncDecision decision = master.stockReplicas().decide(replica, request, psync.nowMillis());
     if (decision == null) {
       // After this error code, a stock replica sends the same PSYNC a second later.
       replica.client().reply().error(JUST_STARTED);
@@ -177,7 +174,7 @@ final class Resyncs {
       replica.client().reply().error("NOMASTERLINK " + INCOMPLETE);
       return;
     }
-    replica.needsCurrentBase(stockReplicas.includes(replica, psync.nowMillis()));
+    replica.needsCurrentBase(master.stockReplicas().includes(replica, psync.nowMillis()));
     if (usesValkeyDualChannel(replica)) {
       // Do not record the resync yet. It is recorded when the replica requests the RDB over its
       // second connection.

@@ -90,10 +90,9 @@ public final class Serving implements AutoCloseable {
         new PromotableStockReplicas(config, core.clients(), store.stream(), this::ageMillisAtMost);
     replication =
         new ReplicaLinks(
-            store.stream(),
+            store,
             new ReplicaFeeds(
                 store.backlog(), feeder, store.log(), transfers, core.commit(), storage.bounds()),
-            store.position(),
             core.clients(),
             fullSyncs,
             core.requests(),
