@@ -116,8 +116,10 @@ class LoansTest {
   @Test
   void aClosedAllocatorShouldKeepThePagesOfOnlyTheBlocksThatAreStillLent() {
     SlabAllocator old = new SlabAllocator();
-    long[] blocks = {old.allocate(BYTES), old.allocate(BYTES), old.allocate(BYTES)};
-    int at = (int) BYTES / 2;
+    // The page with a block's header stays.
+    long bytes = BYTES + 2 * Pages.PAGE_BYTES;
+    long[] blocks = {old.allocate(bytes), old.allocate(bytes), old.allocate(bytes)};
+    int at = (int) bytes / 2;
     for (long block : blocks) {
       Memory.putLong(block + at, 7);
     }
