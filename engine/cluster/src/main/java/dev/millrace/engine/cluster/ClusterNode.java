@@ -211,6 +211,11 @@ final class ClusterNode implements Membership, AutoCloseable {
     return OpenSlotsFeed.MESSAGES.around(ping, call -> components().openSlots.ping(call));
   }
 
+  /** Wraps a command that lists or counts keys, so that a replica hides copies as a master does. */
+  CommandHandler aroundListing(CommandHandler listing) {
+    return call -> components().copies.runWithoutCopies(listing, call);
+  }
+
   /**
    * Redirects clients that are blocked on keys in moved slots. Those clients would otherwise block
    * forever.

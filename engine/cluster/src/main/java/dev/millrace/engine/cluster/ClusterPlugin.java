@@ -52,7 +52,14 @@ public final class ClusterPlugin implements Plugin {
 
   @Override
   public CommandHandler around(String command, CommandHandler handler) {
-    return node != null && command.equals("ping") ? node.aroundPing(handler) : handler;
+    if (node == null) {
+      return handler;
+    }
+    return switch (command) {
+      case "ping" -> node.aroundPing(handler);
+      case "scan", "keys", "dbsize", "randomkey" -> node.aroundListing(handler);
+      default -> handler;
+    };
   }
 
   @Override

@@ -24,6 +24,11 @@ public final class Slots {
     return tables.counts().of(slot);
   }
 
+  /** The first slot at or after {@code from} that has keys, or {@link SlotHashing#SLOTS}. */
+  public int nextWithKeys(int from) {
+    return tables.counts().nextNonEmpty(from);
+  }
+
   /**
    * Marks the hash slots whose keys this node has copied from another master. The copies are hidden
    * from clients. Only that other master decides when they expire or are evicted.

@@ -3,8 +3,11 @@ package dev.millrace.engine.cluster.migration;
 import static dev.millrace.engine.rewrite.CommandWriter.ascii;
 
 import dev.millrace.engine.cluster.state.Cluster;
+import dev.millrace.engine.cluster.state.Node;
 import dev.millrace.engine.cluster.state.SlotRange;
+import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.CopyMarks;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.keyspace.Keyspace;
@@ -142,10 +145,8 @@ public final class Copies implements AutoCloseable {
   public void loadMarkers() {
     slots.clear();
     for (int first = 0; first < SlotHashing.SLOTS; first++) {
-      long mark = keyspace.slots().keys(first) == 0 ? 0 : markerEntry(first);
-      if (mark != 0 && Entry.isInt(mark)) {
-        int last = Math.clamp(Entry.longValue(mark), first, SlotHashing.SLOTS - 1);
-        slots.set(first, last + 1);
+      if (keyspace.slots().keys(first) > 0) {
+        loadMarker(first);
       }
     }
     // SETSLOT IMPORTING deletes a slot's copies, but leaves a marker that began in a lower slot.
@@ -154,6 +155,43 @@ public final class Copies implements AutoCloseable {
         .boxed()
         .toList()
         .forEach(slots::clear);
+  }
+
+  private void loadMarker(int first) {
+    long mark = markerEntry(first);
+    if (mark != 0 && Entry.isInt(mark)) {
+      int last = Math.clamp(Entry.longValue(mark), first, SlotHashing.SLOTS - 1);
+      slots.set(first, last + 1);
+    }
+  }
+
+  /**
+   * Runs a command that lists or counts keys, with the copies hidden. A replica does not track the
+   * markers, so it reads them now. Usually it has no key outside its shard's slots to look at.
+   */
+  public void runWithoutCopies(CommandHandler command, Call call) {
+    Node master = cluster.nodes().self().master();
+    if (master == null) {
+      command.run(call);
+      return;
+    }
+    BitSet owned = cluster.slots().of(master);
+    // A stock master writes no markers, and announces its imports instead.
+    slots.or(cluster.masterImports().slots());
+    int slot = keyspace.slots().nextWithKeys(0);
+    while (slot < SlotHashing.SLOTS) {
+      if (!owned.get(slot)) {
+        loadMarker(slot);
+      }
+      int next = owned.nextClearBit(slot + 1);
+      slot = keyspace.slots().nextWithKeys(slots.nextClearBit(next));
+    }
+    slots.andNot(owned);
+    try {
+      command.run(call);
+    } finally {
+      slots.clear();
+    }
   }
 
   /** Forgets the markers, which this node's master changes from now on. */

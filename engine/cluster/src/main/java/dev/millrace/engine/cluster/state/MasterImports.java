@@ -120,7 +120,7 @@ public final class MasterImports {
   }
 
   /** The slots of all unfinished imports. */
-  BitSet slots() {
+  public BitSet slots() {
     BitSet all = new BitSet();
     slotsByImport.values().forEach(all::or);
     return all;

@@ -98,6 +98,10 @@ class RestartsTest {
       cluster.second.client().text("SET", "a", "kept");
       startEndlessImport(cluster, stock);
       until(() -> importedKeys(replica) > 0);
+      assertThat(replica.client().text("KEYS", "*")).isEqualTo("[a]");
+      assertThat(replica.client().text("SCAN", 0, "COUNT", 1000)).isEqualTo("[0, [a]]");
+      assertThat(replica.client().text("DBSIZE")).isEqualTo("1");
+      assertThat(replica.client().text("RANDOMKEY")).isEqualTo("a");
       until(() ->
           Files.readString(replica.directory().resolve("nodes.conf")).contains("masterImport"));
 

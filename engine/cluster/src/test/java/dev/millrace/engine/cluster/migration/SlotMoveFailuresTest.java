@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.ProcessPeer;
+import dev.millrace.engine.testing.RespClient;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -60,6 +61,33 @@ class SlotMoveFailuresTest {
   }
 
   @Test
+  void aReplicaShouldListCopiedKeysOnlyOnceItsShardOwnsThem() {
+    try (TwoMasters cluster = new TwoMasters(LiveServer::startLean, LiveServer::startLean)) {
+      RespClient reader = cluster.replica(cluster.second, LiveServer::startLean).client();
+      ProcessPeer stalling = cluster.replica(cluster.second, LiveServer::startLean);
+      String stallingId = stalling.client().text("CLUSTER", "MYID");
+      await()
+          .atMost(TwoMasters.TIMEOUT)
+          .until(() -> cluster.second.client().text("CLUSTER", "NODES").split("slave").length > 2);
+      stalling.kill();
+      cluster.first.client().text("SET", "b", "copied");
+      cluster.second.client().text("SET", "a", "own");
+      String id = TwoMasters.move(cluster.second, 0, LAST);
+      TwoMasters.awaitState(cluster.second, id, "following");
+      await()
+          .atMost(TwoMasters.TIMEOUT)
+          .until(() -> reader.text("INFO", "keyspace").contains("keys=3,"));
+
+      assertThat(reader.text("KEYS", "*")).isEqualTo("[a]");
+      assertThat(reader.text("SCAN", 0)).isEqualTo("[0, [a]]");
+      assertThat(reader.text("DBSIZE")).isEqualTo("1");
+
+      cluster.second.client().text("CLUSTER", "FORGET", stallingId);
+      await().atMost(TwoMasters.TIMEOUT).until(() -> reader.text("KEYS", "*").equals("[b, a]"));
+    }
+  }
+
+  @Test
   void shouldDeleteAPartialCopyAfterTheTargetFailsOver() {
     try (TwoMasters cluster = new TwoMasters(LiveServer::startLean, LiveServer::startLean)) {
       Values.fill(cluster);
@@ -71,7 +99,7 @@ class SlotMoveFailuresTest {
       await()
           .atMost(TwoMasters.TIMEOUT)
           .ignoreExceptionsInstanceOf(IllegalStateException.class)
-          .until(() -> !successor.client().text("DBSIZE").equals(own));
+          .until(() -> !successor.client().text("INFO", "keyspace").contains("keys=" + own + ","));
       cluster.replace(cluster.second, successor);
 
       await()

@@ -193,7 +193,7 @@ final class Clients {
     Map<Integer, Shard> owners = new HashMap<>();
     keys.values().forEach(key -> owners.computeIfAbsent(key.slot, cluster::ownerOf));
     for (Shard shard : cluster.all) {
-      Reply count =
+      Reply.Number count =
           new Reply.Number(
               keys.values().stream()
                   .filter(
@@ -204,6 +204,12 @@ final class Clients {
           Reply size = node.call("DBSIZE");
           return size.equals(count) ? null : node + " has " + size + " keys, not " + count;
         });
+        // On a replica, this also counts hidden copies.
+        String stored = count.value() == 0 ? "(?s)(?!.*db0).*" : "(?s).*keys=" + count.value() + ",.*";
+        cluster.await(() ->
+            node.call("INFO", "keyspace") instanceof Reply.Text(String text) && text.matches(stored)
+                ? null
+                : node + " still stores copies");
       }
     }
   }
