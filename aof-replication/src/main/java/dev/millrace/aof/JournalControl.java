@@ -7,10 +7,16 @@ import org.jspecify.annotations.Nullable;
 
 /** What the {@link Journal} does once it has written the stream up to an event's offset. */
 public sealed interface JournalControl {
-  JournalControl ROLL = new Roll();
+  JournalControl ROLL = new Roll(false);
+  JournalControl ROLL_FOR_SIZE = new Roll(true);
 
-  /** Begins a new segment. */
-  record Roll() implements JournalControl {}
+  /**
+   * Begins a new segment.
+   *
+   * @param isForSize whether only the size asks for it, so that the open segment may go on if no
+   *     file can be opened
+   */
+  record Roll(boolean isForSize) implements JournalControl {}
 
   /** Records that the replication ID changes. */
   record ChangeHistory(ReplicationHistory history) implements JournalControl {}

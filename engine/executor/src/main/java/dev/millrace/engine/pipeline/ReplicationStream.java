@@ -45,6 +45,7 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
   private int selected = NO_DATABASE;
   private long segmentStart;
   private long segmentBytes;
+  private JournalControl lastRoll = JournalControl.ROLL;
   private long announced;
   private long restarts;
   private long restartOffset;
@@ -320,14 +321,20 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
    * @return the offset where the next segment begins
    */
   public long roll() {
+    return endSegment(JournalControl.ROLL);
+  }
+
+  private long endSegment(JournalControl roll) {
     long end = backlog.appendedOffset();
     if (!following) {
       selected = NO_DATABASE;
     }
-    if (end != segmentStart) {
+    // The journal may have skipped a roll that only the size asked for.
+    if (end != segmentStart || lastRoll.equals(JournalControl.ROLL_FOR_SIZE)) {
       announce(end);
       segmentStart = end;
-      control(JournalControl.ROLL);
+      lastRoll = roll;
+      control(roll);
     }
     return end;
   }
@@ -341,7 +348,7 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     announce(end);
     ring.flush();
     if (segmentBytes > 0 && end - segmentStart >= segmentBytes) {
-      roll();
+      endSegment(JournalControl.ROLL_FOR_SIZE);
     }
   }
 

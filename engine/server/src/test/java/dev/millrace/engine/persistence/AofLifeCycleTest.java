@@ -70,6 +70,29 @@ class AofLifeCycleTest {
     assertThat(server.log()).doesNotContain("started a new AOF");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @Simulated
+  void aSegmentShouldGoOnIfNoFileCanBeOpened(boolean isRewrittenThere) {
+    SimulatedServer server = SimulatedServer.start(SMALL_SEGMENTS);
+    server.client().text("SET", "k", "first");
+    sleepMillis(2000);
+    server.disk.device().exhaustDescriptors();
+
+    assertThat(server.tryWrite("SET", "k", "v".repeat(5000))).isEqualTo("+OK\r\n");
+    if (isRewrittenThere) {
+      server.disk.device().repair();
+      server.client().text("BGREWRITEAOF");
+      eventually(() -> server.log().contains("wrote an AOF base at offset " + server.offset()));
+    }
+    assertThat(server.tryWrite("SET", "k", "later")).isEqualTo("+OK\r\n");
+
+    server.kill();
+    server.disk.device().repair();
+    server.restart();
+    assertThat(server.client().text("GET", "k")).isEqualTo("later");
+  }
+
   @Test
   @Simulated
   void aPromotionShouldWaitUntilFileDescriptorsAreAvailable() {
