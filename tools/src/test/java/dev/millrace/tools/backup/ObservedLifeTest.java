@@ -14,9 +14,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The life of a deployment with a nightly backup, a reader of the change stream and a client that
- * relies on WAIT. Only this module has them all. The seeds take turns among three ways to fail
- * over.
+ * The life of a deployment with a nightly backup, a reader of the change stream, a stock replica
+ * and a client that relies on WAIT. Only this module has them all. The seeds take turns among three
+ * ways to fail over.
  */
 @Tag("slow")
 final class ObservedLifeTest extends LifeSimulation {
@@ -36,6 +36,7 @@ final class ObservedLifeTest extends LifeSimulation {
     return List.of(
         new NightlyBackup(world, draw.split(), scratch.resolve("backup" + world.seed())),
         new MovingReader(world, draw.split()),
-        new WaitingClient(world));
+        new WaitingClient(world),
+        new StockReplica(world, draw.split()));
   }
 }
