@@ -25,6 +25,7 @@ import java.util.TreeMap;
 final class StockReplica implements Observer {
   private static final String KEY = "{06S}between";
   private static final int REPLY_SECONDS = 30;
+  private static final int KILOBYTES_BEYOND_THE_BACKLOG = 24;
 
   /** The default of {@code replica-max-staleness}, and the precision of a write's age. */
   private static final Duration STALE = Duration.ofSeconds(10 + 2);
@@ -52,12 +53,26 @@ final class StockReplica implements Observer {
     offsets.values().removeIf(earlier -> earlier > end);
     offsets.put(world.nanos(), end);
     if (id.equals("?") || draw.oneIn(3)) {
-      observeEnd(view);
+      comeBack(view);
     }
   }
 
+  /** Few lives last long enough, so the last absence misses old writes in any case. */
   @Override
   public void observeEnd(View view) throws Exception {
+    comeBack(view);
+    try (RespConnection client = connect(view.master())) {
+      for (int i = 0; i < KILOBYTES_BEYOND_THE_BACKLOG; i++) {
+        client.call("SET", KEY, "v".repeat(1000));
+      }
+      client.call("DEL", KEY);
+    }
+    offsets.put(world.nanos(), Operator.info(view.master(), "replication").offset());
+    world.sleep(STALE);
+    comeBack(view);
+  }
+
+  private void comeBack(View view) throws Exception {
     Service master = view.master();
     Info before = Operator.info(master, "default");
     Map.Entry<Long, Long> old = offsets.floorEntry(world.nanos() - STALE.toNanos());
