@@ -119,7 +119,7 @@ class ReplicaLinksTest {
   void aFullSyncThatEndsBeforeItsTransferBeginsShouldFreeItsSnapshotForTheNext() {
     try (SimulatedServer master = withLargeValue()) {
       master.disk.fillUpTo(0);
-      eventually(() -> master.client().wire("SET", "k", "v".repeat(100_000)).contains("MISCONF"));
+      eventually(() -> master.tryWrite("SET", "k", "v".repeat(100_000)).contains("MISCONF"));
 
       leaveBeforeTheTransfer(master, "?");
 

@@ -155,9 +155,7 @@ class RestartTest {
   void disablingTheAofShouldAllowWritesAgainOnAFullDisk() {
     SimulatedServer server = SimulatedServer.start("save \"\"");
     server.disk.fillUpTo(0);
-    eventually(() ->
-        RespClient.render(server.client().call("SET", "k", "v".repeat(10_000)))
-            .contains("MISCONF"));
+    eventually(() -> server.tryWrite("SET", "k", "v".repeat(10_000)).contains("MISCONF"));
 
     server.client().text("CONFIG", "SET", "appendonly", "no");
     eventually(() -> RespClient.render(server.client().call("SET", "k", "later")).contains("OK"));
