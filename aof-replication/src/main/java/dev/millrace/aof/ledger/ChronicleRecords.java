@@ -4,6 +4,7 @@ import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.files.SegmentFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 import net.openhft.chronicle.bytes.BytesOut;
@@ -194,9 +195,12 @@ final class ChronicleRecords implements RecordQueue {
       allocate(directory, RECORDS, RECORDS_BYTES);
       hasRecords = true;
     }
+    Path records = directory.resolve(RECORDS);
+    // On a hung volume, wait in a system call. A thread that waits in the fault of a mapped page
+    // reaches no safepoint, so the next garbage collection would stop all other threads.
+    Files.setLastModifiedTime(records, Files.getLastModifiedTime(records));
     try {
       appender.writeBytes((BytesOut<?> to) -> to.write(encoded));
-
     } catch (RuntimeException | Error e) {
       // Catch Error too, because the JVM throws InternalError if a mapped page is written on a full
       // disk.

@@ -199,7 +199,9 @@ final class ServerLifecycle implements Lifecycle {
     boolean checksLog = appendonly && !options.force();
     boolean isLoading = loading.isBlocking();
     if (checksLog && !isLoading && !storage.isComplete()) {
-      LOG.warn("Writing initial AOF, can't exit.");
+      LOG.warn(
+          "Writing initial AOF, can't exit. Try again once it is written, or exit without an AOF"
+              + " with SHUTDOWN FORCE.");
       fail();
       return;
     }
