@@ -14,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests what a process shows of its arguments. */
+@Tag("server")
 class ProcessListTest {
   private final Config config = new Config();
 
@@ -43,7 +44,6 @@ class ProcessListTest {
   }
 
   @Test
-  @Tag("server")
   void aRunningServerShouldUseThePasswordThatItNoLongerShows() throws IOException {
     try (LiveServer server = LiveServer.start("--masterauth", "open-sesame")) {
       String pid = server.client().text("INFO", "server").split("process_id:", -1)[1];
