@@ -154,7 +154,10 @@ final class ServerLifecycle implements Lifecycle {
    */
   void duringScript() {
     advance();
-    if ((progress.stage() == Stage.AWAITS_BASE || progress.stage() == Stage.AWAITS_SAVE)
+    if (progress.stage() == Stage.AWAITS_SAVE && options.save() == null && isAofSufficient()) {
+      // A dump that only follows the save points beside an AOF is not worth an endless wait.
+      exit();
+    } else if ((progress.stage() == Stage.AWAITS_BASE || progress.stage() == Stage.AWAITS_SAVE)
         && !waitsForScript) {
       waitsForScript = true;
       LOG.warn(
