@@ -135,6 +135,8 @@ public final class Serving implements AutoCloseable {
     core.clock().refresh();
     absences.loaded(core.clock().getAsLong());
     stockReplicas.loaded(core.clock().getAsLong());
+    // So that the age of the first writes is known too.
+    lags.tick(core.clock().getAsLong());
   }
 
   public ReplicaLinks replication() {
