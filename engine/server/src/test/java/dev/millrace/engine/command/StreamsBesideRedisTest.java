@@ -6,6 +6,7 @@ import dev.millrace.engine.config.EncodingSettings;
 import dev.millrace.engine.keyspace.ExpiryMode;
 import dev.millrace.engine.testing.RealRedis;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
@@ -104,7 +105,10 @@ class StreamsBesideRedisTest {
 
   private static void compareEffects(long seed, List<List<String>> ours, RealRedis redis)
       throws IOException {
-    List<List<String>> theirs = withoutGroupUpdates(StreamBesideRedisTest.appendOnlyFile(redis));
+    List<List<String>> theirs =
+        withoutGroupUpdates(StreamBesideRedisTest.appendOnlyFile(redis)).stream()
+            .map(StreamsBesideRedisTest::withoutLimit)
+            .toList();
     for (int i = 0; i < Math.min(ours.size(), theirs.size()); i++) {
       assertThat(StreamBesideRedisTest.isSame(ours.get(i), theirs.get(i)))
           .as(
@@ -113,6 +117,17 @@ class StreamsBesideRedisTest {
           .isTrue();
     }
     assertThat(ours).as("seed " + seed).hasSameSizeAs(theirs);
+  }
+
+  /** Redis leaves LIMIT in a trim that it has made exact, although a client may not send that. */
+  private static List<String> withoutLimit(List<String> effect) {
+    List<String> words = new ArrayList<>(effect);
+    for (int i = words.size() - 2; i > 2 && words.get(1).matches("(?i)XADD|XTRIM"); i--) {
+      if (words.get(i).equalsIgnoreCase("LIMIT")) {
+        words.subList(i, i + 2).clear();
+      }
+    }
+    return words;
   }
 
   /**

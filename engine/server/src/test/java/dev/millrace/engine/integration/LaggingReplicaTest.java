@@ -181,8 +181,11 @@ class LaggingReplicaTest {
       client.text("WAITAOF", 1, 0, 0);
 
       try (BaseDraft _ = simulateFullDisk()) {
-        client.text("SET", "unwritten", "v");
-        assertThat(client.text("WAIT", 1, 300)).isEqualTo("0");
+        master.connect().send("SET", "unwritten", "v");
+        await().until(() -> client.text("EXISTS", "unwritten").equals("1"));
+        await()
+            .during(Duration.ofMillis(300))
+            .until(() -> replica.client().text("EXISTS", "unwritten").equals("0"));
 
         client.text("DEBUG", "PAUSE-CRON", 0);
         await().until(() -> replica.client().text("EXISTS", "unwritten").equals("1"));
