@@ -205,7 +205,8 @@ final class Clients {
           return size.equals(count) ? null : node + " has " + size + " keys, not " + count;
         });
         // On a replica, this also counts hidden copies.
-        String stored = count.value() == 0 ? "(?s)(?!.*db0).*" : "(?s).*keys=" + count.value() + ",.*";
+        String stored =
+            count.value() == 0 ? "(?s)(?!.*db0).*" : "(?s).*keys=" + count.value() + ",.*";
         cluster.await(() ->
             node.call("INFO", "keyspace") instanceof Reply.Text(String text) && text.matches(stored)
                 ? null
