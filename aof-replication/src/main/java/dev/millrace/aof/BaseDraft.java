@@ -189,12 +189,28 @@ public final class BaseDraft implements WritableByteChannel {
     }
     crc.update(duplicate);
     position = at + n;
-    openFile().writeBehind(at, at + n);
-    if (position - writtenBack >= IN_FLIGHT_BYTES_MAX + CHECK_EVERY_BYTES) {
-      openFile().writeBack(writtenBack, position - IN_FLIGHT_BYTES_MAX);
-      writtenBack = position - IN_FLIGHT_BYTES_MAX;
+    if (!isDiskBehind()) {
+      openFile().writeBehind(at, at + n);
+      if (position - writtenBack >= IN_FLIGHT_BYTES_MAX + CHECK_EVERY_BYTES) {
+        writeBackPiece(position - IN_FLIGHT_BYTES_MAX);
+      }
     }
     return n;
+  }
+
+  /**
+   * Whether so much of the AOF is not fsynced that the kernel may queue all of it at once. Any wait
+   * for the disk would then last until that is written, and writers would wait for the snapshot.
+   */
+  private boolean isDiskBehind() {
+    return log.writtenOffset() - log.durableOffset()
+        > LogSyncer.BATCH_SEGMENTS_MAX * log.options().segmentBytes();
+  }
+
+  private void writeBackPiece(long limit) throws IOException {
+    long end = Math.min(limit, writtenBack + IN_FLIGHT_BYTES_MAX);
+    openFile().writeBack(writtenBack, end);
+    writtenBack = end;
   }
 
   /**
@@ -229,6 +245,9 @@ public final class BaseDraft implements WritableByteChannel {
 
   /** Fsyncs the bytes written so far, to limit the amount of dirty data. */
   public void fsync() throws IOException {
+    while (position - writtenBack > IN_FLIGHT_BYTES_MAX + CHECK_EVERY_BYTES) {
+      writeBackPiece(position);
+    }
     openFile().sync();
   }
 
