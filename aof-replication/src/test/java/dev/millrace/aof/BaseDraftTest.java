@@ -24,6 +24,22 @@ class BaseDraftTest {
   }
 
   @Test
+  void aBaseShouldWaitForADiskThatIsFarBehindOnlyAtItsEnd() throws IOException {
+    LogOptions tinySegments =
+        new LogOptions("appendonly.aof", 1, Long.MAX_VALUE, Long.MAX_VALUE, FsyncPolicy.NO, 1);
+    LogFixture fixture =
+        new LogFixture(new MemoryStore(), new MemoryLedger(List.of()), tinySegments);
+    try (BaseDraft draft = fixture.log.drafts().newBase(0, 0)) {
+      fixture.write(TestStream.select(0));
+      draft.write(ByteBuffer.allocate(6 << 20));
+      assertThat(fixture.store.writeBacks).isEmpty();
+
+      draft.fsync();
+      assertThat(fixture.store.writeBacks).containsExactly(4L << 20);
+    }
+  }
+
+  @Test
   void l3_shouldUnpinTheAofIfTheSnapshotFileCannotBeCreated() throws IOException {
     LogFixture fixture = LogFixture.fresh();
     fixture.store.observer =
