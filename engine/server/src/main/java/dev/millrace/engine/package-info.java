@@ -27,8 +27,8 @@
  *   <li>{@code millrace-times}: records the replication offset over time, for point-in-time
  *       recovery.
  *   <li>{@code forced-end}: halts the server if SHUTDOWN FORCE makes no progress.
- *   <li>{@code forced-end-log}, {@code signal-log}: write to the server log during a shutdown,
- *       which a hung disk must not block.
+ *   <li>{@code server-log}, {@code forced-end-log}, {@code lock-notice}: write the server log, and
+ *       a shutdown's notice in the lock file, which a hung disk may block.
  *   <li>{@code migrate-watchdog}: closes idle or stalled MIGRATE connections.
  *   <li>{@code http-*}, {@code changes}: serve the HTTP port and the change stream, each in its
  *       plugin.

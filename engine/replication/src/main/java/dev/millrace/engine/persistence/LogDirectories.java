@@ -37,6 +37,7 @@ public final class LogDirectories implements AutoCloseable {
   private final Environment environment;
   private final Map<Path, DirectoryLock> owned = new HashMap<>();
   private String owner;
+  private volatile boolean isShuttingDown;
 
   LogDirectories(Environment environment, Config config) {
     this.environment = environment;
@@ -154,7 +155,13 @@ public final class LogDirectories implements AutoCloseable {
    * Records in the lock files whether this server is shutting down, so that a new server knows to
    * wait for the locks. Must not be called on the executor thread.
    */
-  public synchronized void setShuttingDown(boolean isShuttingDown) {
+  public void setShuttingDown(boolean value) {
+    isShuttingDown = value;
+    // A shutdown that hung here could not log that it waits for the disk.
+    environment.newThread("lock-notice", this::writeShuttingDown).start();
+  }
+
+  private synchronized void writeShuttingDown() {
     owned.values().forEach(lock -> lock.setShuttingDown(isShuttingDown));
   }
 

@@ -1,15 +1,18 @@
 package dev.millrace.engine.process;
 
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.Configurator;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.ConsoleAppender;
-import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import dev.millrace.engine.config.ServerSettings.LogLevel;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,24 +26,14 @@ import org.slf4j.LoggerFactory;
  * the class defers to the next configurator.
  */
 public final class StandardOutputLog extends ContextAwareBase implements Configurator {
+  private static final Duration WRITE_PATIENCE = Duration.ofSeconds(1);
+
   @Override
   public ExecutionStatus configure(LoggerContext context) {
     if (!Boolean.getBoolean(OwnProcess.OWN_PROCESS)
         || System.getProperty("logback.configurationFile") != null) {
       return ExecutionStatus.INVOKE_NEXT_IF_ANY;
     }
-    ServerLogLayout layout = new ServerLogLayout();
-    layout.setContext(context);
-    layout.start();
-    LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
-    encoder.setContext(context);
-    encoder.setLayout(layout);
-    encoder.start();
-    ConsoleAppender<ILoggingEvent> out = new ConsoleAppender<>();
-    out.setContext(context);
-    out.setName("OUT");
-    out.setEncoder(encoder);
-    out.start();
     boolean quiet = Boolean.getBoolean(OwnProcess.QUIET);
     context.getLogger("dev.millrace").setLevel(quiet ? Level.ERROR : Level.INFO);
     // Hide Netty's TLS warnings. It warns whenever a client disconnects before the server has sent
@@ -57,7 +50,7 @@ public final class StandardOutputLog extends ContextAwareBase implements Configu
     context.addTurboFilter(silent);
     ch.qos.logback.classic.Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
     root.setLevel(Level.WARN);
-    root.addAppender(out);
+    writeTo(context, StandardOutputLog::print);
     ServerLogSettings.enable();
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
   }
@@ -81,10 +74,23 @@ public final class StandardOutputLog extends ContextAwareBase implements Configu
    * @throws IOException if the file cannot be written
    */
   static void moveTo(Path file) throws IOException {
-    ServerLogFile appender = new ServerLogFile(file, new ServerLogLayout());
-    appender.setContext(context());
+    // As in redis-server, the file is reopened for each line, so logrotate can move it.
+    ServerLogWriter.Destination append =
+        text -> Files.writeString(file, text, StandardCharsets.UTF_8, CREATE, APPEND);
+    append.write("");
+    writeTo(context(), append);
+  }
+
+  private static void print(String text) {
+    System.out.writeBytes(text.getBytes(StandardCharsets.UTF_8));
+    System.out.flush();
+  }
+
+  private static void writeTo(LoggerContext context, ServerLogWriter.Destination destination) {
+    ServerLogWriter appender = new ServerLogWriter(destination, WRITE_PATIENCE);
+    appender.setContext(context);
     appender.start();
-    ch.qos.logback.classic.Logger root = context().getLogger(Logger.ROOT_LOGGER_NAME);
+    ch.qos.logback.classic.Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
     root.detachAndStopAllAppenders();
     root.addAppender(appender);
   }

@@ -4,7 +4,6 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.engine.admin.Lifecycle;
 import dev.millrace.engine.config.ServerSettings;
 import dev.millrace.engine.config.ShutdownMode;
-import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -20,7 +19,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class StopSignals {
   private static final Logger LOG = LoggerFactory.getLogger(StopSignals.class);
-  private static final Duration LOG_TIMEOUT = Duration.ofMillis(500);
 
   /** Hands a cluster master's slots to a replica, and waits for the outcome. */
   @FunctionalInterface
@@ -44,7 +42,7 @@ public final class StopSignals {
    *
    * @param executor runs a task on the executor thread, even during a slow script
    * @param setShuttingDown records in the AOF lock files whether this server is stopping. A new
-   *     server then knows to wait for the locks. The callback does file I/O.
+   *     server then knows to wait for the locks.
    */
   public StopSignals(
       Environment environment,
@@ -78,7 +76,7 @@ public final class StopSignals {
         () -> {
           if (shutdownRequested.get()) {
             lifecycle.startForcedExitTimer();
-            logWithTimeout("You insist... exiting now.");
+            LOG.warn("You insist... exiting now.");
 
             System.exit(1);
           }
@@ -89,7 +87,7 @@ public final class StopSignals {
   /** Handles a stop signal: logs it, fails over if configured, and requests a shutdown. */
   public void end(String signal, Set<ShutdownMode> modes) {
     shutdownRequested.set(true);
-    logWithTimeout("Received " + signal + " scheduling shutdown...");
+    LOG.warn("Received {} scheduling shutdown...", signal);
 
     if (modes.contains(ShutdownMode.FAILOVER)) {
       try {
@@ -99,17 +97,6 @@ public final class StopSignals {
       }
     }
     end(modes, () -> shutdownRequested.set(false));
-  }
-
-  /** Logs a message with a short timeout, because the server log may be on a hung disk. */
-  private void logWithTimeout(String message) {
-    Thread logging = environment.newThread("signal-log", () -> LOG.warn("{}", message));
-    logging.start();
-    try {
-      environment.join(logging, LOG_TIMEOUT.toNanos());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
   }
 
   /**
@@ -134,8 +121,7 @@ public final class StopSignals {
             lifecycle.isShuttingDown() ? Lifecycle.Shutdown.DEFAULT : options,
             reason -> {
               onAborted.run();
-              // Updating the directory locks does file I/O, so keep it off the executor.
-              environment.newThread("goes-on", () -> setShuttingDown.accept(false)).start();
+              setShuttingDown.accept(false);
             }));
   }
 }

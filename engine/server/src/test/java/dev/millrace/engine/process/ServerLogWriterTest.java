@@ -1,0 +1,55 @@
+package dev.millrace.engine.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.spi.LoggingEvent;
+import java.time.Duration;
+import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(30)
+class ServerLogWriterTest {
+  private final StringBuffer written = new StringBuffer();
+
+  private static void log(ServerLogWriter writer, String message) {
+    LoggingEvent event = new LoggingEvent();
+    event.setLoggerName("test");
+    event.setLevel(Level.INFO);
+    event.setMessage(message);
+    writer.append(event);
+  }
+
+  @Test
+  void aLineShouldBeWrittenBeforeItsCallerGoesOn() {
+    ServerLogWriter writer = new ServerLogWriter(written::append, Duration.ofMinutes(1));
+    log(writer, "exiting");
+    assertThat(written).endsWith(" * exiting\n");
+    writer.stop();
+  }
+
+  @Test
+  void l6_aHungDestinationShouldDelayOneLineAndLoseOnlyThoseBeyondTheLimit() {
+    Semaphore lines = new Semaphore(0);
+    ServerLogWriter writer =
+        new ServerLogWriter(
+            text -> {
+              lines.acquireUninterruptibly();
+              written.append(text);
+            },
+            Duration.ofMillis(100));
+    log(writer, "first");
+    await().until(lines::hasQueuedThreads);
+    int last = ServerLogWriter.WAITING_LINES_MAX;
+    for (int i = 1; i <= last + 7; i++) {
+      log(writer, "line " + i);
+    }
+
+    lines.release(Integer.MAX_VALUE);
+    await().untilAsserted(() -> assertThat(written).endsWith("line " + last + "\n"));
+    assertThat(written).contains("first\n", "Dropped 7 lines");
+    writer.stop();
+  }
+}
