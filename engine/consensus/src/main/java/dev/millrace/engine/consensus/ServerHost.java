@@ -367,6 +367,11 @@ final class ServerHost implements Host {
   }
 
   @Override
+  public boolean hasWrites() {
+    return server.replication().writesEnd() > 0 || server.keyspace().size() > 0;
+  }
+
+  @Override
   public boolean mayBePromoted() {
     return server.role().mayBePromoted();
   }

@@ -3,6 +3,7 @@ package dev.millrace.engine.consensus.member;
 import dev.millrace.engine.consensus.group.Bypassed;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Leader;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds this node's identity, and decides whether to join the group that the voters report.
@@ -19,6 +20,7 @@ final class Affiliation {
    */
   private String confirmedBy = "";
 
+  private @Nullable Group yielded;
   private boolean isAsking;
   private String lastWarning = "";
 
@@ -138,6 +140,11 @@ final class Affiliation {
             confirmedBy = group.id();
             return;
           }
+          if (verdict == Verdict.YIELDED) {
+            yielded = group;
+            host.tickSoon();
+            return;
+          }
           warn(
               "This node has data of its own and does not follow "
                   + leader
@@ -146,6 +153,13 @@ final class Affiliation {
                   + ". To discard that data, start it in an empty directory; to replace the group's"
                   + " data with it, run MILLRACE CONSENSUS TAKEOVER FORCE");
         });
+  }
+
+  /** Returns, once, a group without data whose leader has stepped down for this node. */
+  @Nullable Group takeYielded() {
+    Group group = yielded;
+    yielded = null;
+    return group;
   }
 
   /** Logs a warning unless it repeats the previous warning. */

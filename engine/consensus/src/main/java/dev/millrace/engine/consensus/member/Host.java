@@ -50,6 +50,9 @@ public interface Host {
    */
   boolean hasData();
 
+  /** Whether any write has run or was loaded since this process started. */
+  boolean hasWrites();
+
   /** Whether the dataset is complete and not being replaced, and replication is not stuck. */
   boolean mayBePromoted();
 

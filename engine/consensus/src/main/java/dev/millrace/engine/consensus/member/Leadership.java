@@ -58,6 +58,7 @@ final class Leadership {
   private Group group;
   private @Nullable Handover handover;
   private boolean quorumLost;
+  private boolean hasYielded;
   private long nextCheckpoint;
   private long nextRosterChange;
 
@@ -84,7 +85,7 @@ final class Leadership {
   }
 
   long committedOffset() {
-    return inSync.committed(host.nanos());
+    return hasYielded ? InSync.NOTHING : inSync.committed(host.nanos());
   }
 
   int replicas() {
@@ -275,8 +276,7 @@ final class Leadership {
   Verdict receive(Message message) {
     return switch (message) {
       case Message.Hello hello -> onHello(hello);
-      case Message.Join join ->
-          host.contains(join.replicationId(), join.offset()) ? Verdict.OK : Verdict.UNRELATED;
+      case Message.Join join -> onJoin(join);
       case Message.Reads reads -> confirm(reads);
       case Message.Progress progress -> {
         inSync.markProgress(progress.node(), host.nanos());
@@ -300,6 +300,22 @@ final class Leadership {
         yield isDone ? Verdict.OK : Verdict.DECLINED;
       }
     };
+  }
+
+  /** An empty node may have created the group before the server with the data had started. */
+  private Verdict onJoin(Message.Join join) {
+    if (host.contains(join.replicationId(), join.offset())) {
+      return Verdict.OK;
+    }
+    // In the first epoch, no other process has led the group.
+    hasYielded |= group.epoch() == 1 && !host.hasWrites() && !host.isInCluster();
+    host.tickSoon();
+    return hasYielded ? Verdict.YIELDED : Verdict.UNRELATED;
+  }
+
+  /** Whether this leader must step down. It commits nothing any more. */
+  boolean hasYielded() {
+    return hasYielded;
   }
 
   private Verdict confirm(Message.Reads reads) {

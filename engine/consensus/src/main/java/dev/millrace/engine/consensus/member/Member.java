@@ -242,6 +242,11 @@ public final class Member implements CommitOffset.Source {
       candidacy.released(now);
       rollCall.confirm();
     }
+    Group empty = self.takeYielded();
+    if (empty != null && self.identity().group().isEmpty()) {
+      // The voters refuse this if the group has had another election, and so may have writes.
+      force(empty);
+    }
     if (leadership != null) {
       lead(leadership, now);
     } else if (state == State.FOLLOWING) {
@@ -559,6 +564,10 @@ public final class Member implements CommitOffset.Source {
   }
 
   private void lead(Leadership current, long now) {
+    if (current.hasYielded()) {
+      resign(current, null, "Stepping down: this group has no data, and a node with data joins");
+      return;
+    }
     current.tick(now);
     Follower ready = current.readySuccessor();
     if (ready != null) {

@@ -9,6 +9,8 @@ public enum Verdict {
   DUPLICATE("another running node has this node's name"),
   LACKS_WRITES("it lacks writes that this node has acknowledged"),
   UNRELATED("its replication stream does not contain this node's data"),
+  /** The leader has never had data, and steps down for the node that has. */
+  YIELDED("it has no data"),
   DECLINED("the successor is not in sync, or another handover is under way"),
   NOT_IN_SYNC("it does not count this node as an in-sync replica"),
   SLOT_MOVED("it no longer owns a slot that was read"),

@@ -8,6 +8,7 @@ import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Leader;
 import dev.millrace.engine.consensus.group.Proposal;
 import dev.millrace.engine.consensus.group.Register;
+import dev.millrace.engine.pipeline.CommitOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -351,12 +352,18 @@ class MemberTest {
         .isEqualTo(Verdict.DUPLICATE);
     assertThat(member.peers().receive(hello("c", "c:1", 1, new Committed(1, 51))))
         .isEqualTo(Verdict.LACKS_WRITES);
+    host.hasData = true;
     assertThat(member.peers().receive(new Message.Join("other", 1, "history", 1)))
         .isEqualTo(Verdict.NOT_LEADER);
     assertThat(member.peers().receive(new Message.Join(group().id(), 2, "history", 1)))
         .isEqualTo(Verdict.NOT_LEADER);
     assertThat(member.peers().receive(new Message.Join(group().id(), 1, "history", 51)))
         .isEqualTo(Verdict.UNRELATED);
+
+    host.hasData = false;
+    assertThat(member.peers().receive(new Message.Join(group().id(), 1, "history", 51)))
+        .isEqualTo(Verdict.YIELDED);
+    assertThat(member.committed()).isEqualTo(CommitOffset.NOTHING);
   }
 
   @Test

@@ -69,6 +69,11 @@ class StubHost implements Host {
   }
 
   @Override
+  public boolean hasWrites() {
+    return hasData;
+  }
+
+  @Override
   public boolean mayBePromoted() {
     return isComplete;
   }

@@ -41,7 +41,7 @@ class ExistingServersTest {
     play(pair -> {
       pair.master.call("FUNCTION", "LOAD", LIBRARY);
       pair.convertReplicaFirst();
-      assertThat(pair.takeOverAndRun("FCALL", "count", "0")).isEqualTo(new Reply.Number(7));
+      assertThat(pair.awaitMasterAndRun("FCALL", "count", "0")).isEqualTo(new Reply.Number(7));
     });
   }
 
@@ -65,6 +65,17 @@ class ExistingServersTest {
       }
       pair.operator.order(pair.master, "SET order 1");
       pair.convertReplicaFirst("key-load-delay 5000", "loading-process-events-interval-bytes 1024");
+      assertThat(pair.awaitMasterAndRun("EXISTS", "order")).isEqualTo(new Reply.Number(1));
+    });
+  }
+
+  @Test
+  void l5_anEmptyNodeThatHasAcknowledgedAWriteShouldKeepItsGroup() {
+    play(pair -> {
+      pair.operator.order(pair.master, "SET order 1");
+      pair.meanwhile = "SET job 1";
+      pair.convertReplicaFirst();
+      assertThat(pair.replica.call("EXISTS", "job")).isEqualTo(new Reply.Number(1));
       assertThat(pair.takeOverAndRun("EXISTS", "order")).isEqualTo(new Reply.Number(1));
     });
   }
@@ -86,6 +97,9 @@ class ExistingServersTest {
     final SimulatedVoters voters;
     final Service master;
     final Service replica;
+
+    /** What a client sends to the first node before the second one starts. */
+    String meanwhile = "DBSIZE";
 
     Pair(World world) throws Exception {
       operator = new Operator(world);
@@ -114,6 +128,7 @@ class ExistingServersTest {
       second.configure(Stream.concat(voters.directives().stream(), Stream.of(more)).toList());
       first.start();
       voters.create(first);
+      operator.order(first, meanwhile);
       second.start();
       voters.add(second, first);
       operator.world().sleep(Duration.ofSeconds(10));
@@ -122,6 +137,10 @@ class ExistingServersTest {
     /** Applies the manual's remedy on the former master. */
     Reply takeOverAndRun(String... command) throws Exception {
       operator.order(master, "MILLRACE CONSENSUS TAKEOVER FORCE");
+      return awaitMasterAndRun(command);
+    }
+
+    Reply awaitMasterAndRun(String... command) throws Exception {
       operator.await("both are in sync", () -> voters.agreesOn(master, List.of(replica)));
       return master.call(command);
     }
