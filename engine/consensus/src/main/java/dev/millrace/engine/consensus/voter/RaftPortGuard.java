@@ -8,6 +8,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.Channel;
@@ -24,8 +25,9 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks every incoming and outgoing Raft call. Each call must carry a digest of the password. Vote
- * requests are blocked unless {@link CatchUp} allows them.
+ * Checks every incoming and outgoing Raft call. Each call must carry a digest of the password.
+ * Without one, {@code protected-mode} admits only this machine. Vote requests are blocked unless
+ * {@link CatchUp} allows them.
  *
  * <p>Threads: gRPC's.
  */
@@ -38,10 +40,15 @@ final class RaftPortGuard implements ServerInterceptor, ClientInterceptor {
   private static final Status WRONG_PASSWORD =
       Status.UNAUTHENTICATED.withDescription(
           "wrong or missing password: give all voters the same requirepass and masterauth");
+  private static final Status PROTECTED =
+      Status.UNAUTHENTICATED.withDescription(
+          "this voter is in protected mode: give all voters the same requirepass and masterauth,"
+              + " or set protected-mode no");
   private static final Status CATCHING_UP =
       Status.FAILED_PRECONDITION.withDescription("this voter is catching up and cannot vote yet");
 
   private final List<byte[]> digests;
+  private final BooleanSupplier isProtected;
   private final String self;
   private final Predicate<String> mayVoteFor;
   private final EarlierVoters earlier;
@@ -50,7 +57,12 @@ final class RaftPortGuard implements ServerInterceptor, ClientInterceptor {
    * Outgoing calls use the first non-empty password; incoming calls may use any of the passwords.
    */
   RaftPortGuard(
-      List<byte[]> passwords, String self, Predicate<String> mayVoteFor, EarlierVoters earlier) {
+      List<byte[]> passwords,
+      BooleanSupplier isProtected,
+      String self,
+      Predicate<String> mayVoteFor,
+      EarlierVoters earlier) {
+    this.isProtected = isProtected;
     this.earlier = earlier;
     this.digests =
         passwords.stream().filter(each -> each.length > 0).map(RaftPortGuard::digest).toList();
@@ -96,6 +108,11 @@ final class RaftPortGuard implements ServerInterceptor, ClientInterceptor {
   Status check(MethodDescriptor<?, ?> method, Metadata headers, @Nullable SocketAddress from) {
     if (requiresPassword() && !isAuthenticated(headers, from)) {
       return WRONG_PASSWORD;
+    }
+    boolean isLocal =
+        from instanceof InetSocketAddress remote && remote.getAddress().isLoopbackAddress();
+    if (!requiresPassword() && !isLocal && isProtected.getAsBoolean()) {
+      return PROTECTED;
     }
     return isBarredVote(method, Objects.requireNonNullElse(headers.get(SENDER), ""))
         ? CATCHING_UP

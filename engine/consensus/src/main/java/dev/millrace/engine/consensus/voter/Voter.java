@@ -52,12 +52,14 @@ final class Voter implements RegisterMachine.Listener, AutoCloseable {
     RaftPortGuard guard =
         new RaftPortGuard(
             List.of(config.replication.masterauth.bytes(), config.server.requirepass.bytes()),
+            () -> config.network.protectedMode.value() && !config.tls.replication.value(),
             self.text(),
             catchUp::mayVoteFor,
             earlier);
     List<InetAddress> listening = address.listening();
     if (!guard.requiresPassword()
         && !config.tls.replication.value()
+        && !config.network.protectedMode.value()
         && !listening.stream().allMatch(InetAddress::isLoopbackAddress)) {
       LOG.warn(
           "The Raft port {} accepts any connection: set requirepass and masterauth on all voters",

@@ -34,7 +34,7 @@ class DeploymentTest {
   private Code call(MethodDescriptor<?, ?> method, ReplicaOf from, String id, ReplicaOf to) {
     EarlierVoters earlier = new EarlierVoters(List.of(), _ -> false, InetAddress::ofLiteral);
     Metadata headers =
-        new RaftPortGuard(List.of(), from.text(), _ -> true, earlier)
+        new RaftPortGuard(List.of(), () -> false, from.text(), _ -> true, earlier)
             .withCredentials(new Metadata());
     new DeploymentGuard(from, new Deployment(() -> id, ALL), faults).withDeploymentId(headers);
     AppendEntriesRequestProto request =

@@ -24,6 +24,7 @@ class RaftPortGuardTest {
       new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
 
   private boolean isOtherVoterEarlier;
+  private boolean isProtected = true;
   private final EarlierVoters earlier =
       new EarlierVoters(
           List.of(new ReplicaOf("b", 1)), _ -> isOtherVoterEarlier, _ -> HERE.getAddress());
@@ -31,6 +32,7 @@ class RaftPortGuardTest {
   private RaftPortGuard guard(boolean mayVote, String... passwords) {
     return new RaftPortGuard(
         Stream.of(passwords).map(each -> each.getBytes(StandardCharsets.UTF_8)).toList(),
+        () -> isProtected,
         "a:1",
         _ -> mayVote,
         earlier);
@@ -47,6 +49,19 @@ class RaftPortGuardTest {
     assertThat(append(guard(true, "other"), guarded)).isEqualTo(Status.Code.UNAUTHENTICATED);
     assertThat(append(guard(true, ""), guarded)).isEqualTo(Status.Code.UNAUTHENTICATED);
     assertThat(append(guarded, guard(true, ""))).isEqualTo(Status.Code.OK);
+  }
+
+  @Test
+  void protectedModeShouldAdmitOtherMachinesOnlyWithAPassword() {
+    InetSocketAddress elsewhere = new InetSocketAddress(InetAddress.ofLiteral("192.0.2.1"), 1);
+    RaftPortGuard guarded = guard(true, "secret");
+    Metadata headers = guarded.withCredentials(new Metadata());
+    assertThat(guarded.check(APPEND, headers, elsewhere).isOk()).isTrue();
+    assertThat(guard(true).check(APPEND, headers, elsewhere).getDescription())
+        .contains("protected mode");
+
+    isProtected = false;
+    assertThat(guard(true).check(APPEND, headers, elsewhere).isOk()).isTrue();
   }
 
   @Test
