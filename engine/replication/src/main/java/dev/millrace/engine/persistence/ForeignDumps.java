@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
  * this server last saved or loaded. The server's own earlier dump, put back, is foreign too.
  *
  * <p>After a restart, the AOF's {@link DumpNote} names the latest dump. Releases up to 0.7.0 did
- * not note their saves, and a new or restored AOF has no note. Then a dump counts as the latest if
- * it was saved in this server's replication history, or if the base names it.
+ * not note their saves, and a new or restored AOF has no note. Then a dump counts as the latest
+ * only if the base names it.
  *
  * <p>Owned by: the executor thread during the start, and then the snapshot thread.
  */
@@ -116,12 +116,11 @@ public final class ForeignDumps {
       return false;
     }
     if (!noted.isEmpty() && noted.getFirst().isIn(history)) {
-      // An earlier release may have run since the note was written.
+      // The note of a later save may be missing.
       return isSavedIn(history, aux) && dump.offset() >= noted.getFirst().offset();
     }
     Map<String, String> ofBase = base == null ? null : auxOf(base);
-    return isSavedIn(history, aux)
-        || aux.equals(ofBase)
+    return aux.equals(ofBase)
         || (ofBase != null && dump.fingerprint().equals(ofBase.get(LATEST_AUX)));
   }
 

@@ -74,9 +74,9 @@ public final class PreviousLog {
     Path renamed;
     if (waiting() != null) {
       deleteUnfinished();
-      renamed = Files.move(previous, OldLogs.renamedPath(environment, stem, OldLogs.OLD_SUFFIX));
+      renamed = Files.move(previous, renamedPath(OldLogs.OLD_SUFFIX));
     } else {
-      renamed = OldLogs.renamedPath(environment, stem, OldLogs.OLD_SUFFIX);
+      renamed = renamedPath(OldLogs.OLD_SUFFIX);
       moveOut(renamed);
     }
     FileSegmentStore.syncDirectory(renamed.resolveSibling(""));
@@ -116,8 +116,7 @@ public final class PreviousLog {
       return;
     }
     deleteUnfinished();
-    Files.move(previous, isFixed ? moving : directory);
-    moveBack();
+    moveIn(previous);
     LOG.warn(
         "The server ended before the first rewrite after CONFIG SET appendonly yes had finished."
             + " The previous AOF is back in {}",
@@ -137,15 +136,40 @@ public final class PreviousLog {
     } else if (!isFixed) {
       OldLogs.renameExisting(environment, directory, logName);
     } else if (isOccupied()) {
-      moveOut(OldLogs.renamedPath(environment, stem, OldLogs.OLD_SUFFIX));
+      moveOut(renamedPath(OldLogs.OLD_SUFFIX));
     }
+  }
+
+  /** A new name for the AOF in the directory, on the directory's volume. */
+  public Path renamedPath(String suffix) {
+    return OldLogs.renamedPath(environment, stem, suffix);
+  }
+
+  /** The directory that holds the AOFs that were renamed. */
+  public Path shelf() {
+    return stem.resolveSibling("");
+  }
+
+  /** Makes {@code source}, which is on the {@link #shelf}, the AOF. There must be none. */
+  public void moveIn(Path source) throws IOException {
+    if (!isFixed) {
+      Files.deleteIfExists(directory);
+    }
+    Files.move(source, isFixed ? moving : directory);
+    moveBack();
+  }
+
+  /** Whether the directory has anything but earlier AOFs. */
+  public boolean hasFiles() throws IOException {
+    return Files.exists(directory) && !entries(directory).isEmpty();
   }
 
   private boolean isOccupied() throws IOException {
     return isFixed ? !entries(directory).isEmpty() : Files.exists(directory);
   }
 
-  private void moveOut(Path target) throws IOException {
+  /** Renames the AOF to a path on the {@link #shelf}. */
+  public void moveOut(Path target) throws IOException {
     if (isFixed) {
       Files.createDirectory(moving);
       moveEntries(directory, moving);
@@ -174,7 +198,8 @@ public final class PreviousLog {
   /** What is in a directory, apart from earlier AOFs and the file system's own. */
   private List<Path> entries(Path in) throws IOException {
     String others =
-        Pattern.quote(stem.getFileName() + ".") + "(previous|moving|(old|redis)-.*)|lost\\+found";
+        Pattern.quote(stem.getFileName() + ".")
+            + "(previous|moving)|.*\\.(old|redis)--?\\d+(\\.import)?|lost\\+found";
     try (Stream<Path> files = Files.list(in)) {
       return files.filter(file -> !String.valueOf(file.getFileName()).matches(others)).toList();
     }

@@ -130,11 +130,6 @@ public record RedisLog(Path location, Path checkPath, List<Path> files, long byt
     return directory.resolve(logName + ".manifest");
   }
 
-  /** Whether a directory is empty or missing. */
-  public static boolean isEmpty(Path directory) throws IOException {
-    return namesIn(directory).isEmpty();
-  }
-
   private static List<String> namesIn(Path directory) throws IOException {
     if (!Files.exists(directory)) {
       return List.of();

@@ -10,6 +10,7 @@ import dev.millrace.engine.persistence.AofSettings;
 import dev.millrace.engine.persistence.Bases;
 import dev.millrace.engine.persistence.DatasetPosition;
 import dev.millrace.engine.persistence.OldLogs;
+import dev.millrace.engine.persistence.PreviousLog;
 import dev.millrace.engine.persistence.Snapshots;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.pipeline.Clock;
@@ -40,6 +41,8 @@ import org.slf4j.LoggerFactory;
  * 4. rename ‹aside›.import into place, and fsync the
  *    directory
  * </pre>
+ *
+ * <p>A symbolic link or a mount point stays in place ({@link PreviousLog}).
  *
  * <p>After a crash, startup checks whether ‹aside› exists. If so, step 2 has finished, and the
  * converted AOF is used. If not, the import starts again.
@@ -77,19 +80,26 @@ final class RedisLogImport {
    * @param poll called repeatedly during the import; an exception aborts the import
    */
   void run(RedisLog found, boolean isComplete, Runnable poll) throws IOException {
-    Path renamed = OldLogs.renamedPath(environment, found.location(), OldLogs.REDIS_SUFFIX);
-    Path converted = renamed.resolveSibling(renamed.getFileName() + IMPORT_SUFFIX);
+    PreviousLog place = placeOf(environment, config);
+    boolean isSingleFile = !found.location().equals(config.persistence.logDirectory());
+    Path renamed =
+        isSingleFile
+            ? OldLogs.renamedPath(environment, found.location(), OldLogs.REDIS_SUFFIX)
+            : place.renamedPath(OldLogs.REDIS_SUFFIX);
+    Path converted = place.shelf().resolve(renamed.getFileName() + IMPORT_SUFFIX);
     write(converted, poll);
-    Path directory = config.persistence.logDirectory();
-    if (!found.location().equals(directory) && !RedisLog.isEmpty(directory)) {
-      // redis-server left both a single-file AOF and an AOF directory, because its upgrade to a
-      // multi-part AOF was interrupted. The single file was imported. Rename the directory to make
-      // way for the new AOF.
-      OldLogs.renameExisting(environment, directory, config.persistence.appendfilename.value());
+    if (isSingleFile) {
+      if (place.hasFiles()) {
+        // redis-server was interrupted while it upgraded this file to a multi-part AOF.
+        Path leftovers = place.renameUnloaded();
+        LOG.warn("the leftovers of an AOF upgrade were renamed to {}", leftovers);
+      }
+      Files.move(found.location(), renamed, StandardCopyOption.ATOMIC_MOVE);
+    } else {
+      place.moveOut(renamed);
     }
-    Files.move(found.location(), renamed, StandardCopyOption.ATOMIC_MOVE);
-    fsyncParent(renamed);
-    moveIntoPlace(converted, directory);
+    FileSegmentStore.syncDirectory(renamed.resolveSibling(""));
+    moveIntoPlace(converted, place);
     LOG.warn(
         "imported the redis-server AOF. It was renamed to {}, unchanged, and {}",
         renamed,
@@ -119,26 +129,27 @@ final class RedisLogImport {
     }
   }
 
-  private static void moveIntoPlace(Path converted, Path directory) throws IOException {
-    // If the target directory exists, it is empty. Delete it to make way for the rename.
-    Files.deleteIfExists(directory);
-    Files.move(converted, directory, StandardCopyOption.ATOMIC_MOVE);
-    fsyncParent(directory);
+  private static PreviousLog placeOf(Environment environment, Config config) {
+    return new PreviousLog(
+        environment, config.persistence.logDirectory(), config.persistence.appendfilename.value());
   }
 
-  private static void fsyncParent(Path renamed) throws IOException {
-    FileSegmentStore.syncDirectory(renamed.resolveSibling(""));
+  private static void moveIntoPlace(Path converted, PreviousLog place) throws IOException {
+    place.moveIn(converted);
+    FileSegmentStore.syncDirectory(place.shelf());
   }
 
   /** Completes or cleans up an import that a crash interrupted. */
-  static void finishInterrupted(Config config) throws IOException {
-    Path directory = config.persistence.logDirectory();
-    for (Path converted : unfinishedImports(config.persistence.directory())) {
+  static void finishInterrupted(Environment environment, Config config) throws IOException {
+    PreviousLog place = placeOf(environment, config);
+    for (Path converted : unfinishedImports(place.shelf())) {
       String name = String.valueOf(converted.getFileName());
-      Path renamed =
-          converted.resolveSibling(name.substring(0, name.length() - IMPORT_SUFFIX.length()));
-      if (Files.exists(renamed) && RedisLog.isEmpty(directory)) {
-        moveIntoPlace(converted, directory);
+      String renamedName = name.substring(0, name.length() - IMPORT_SUFFIX.length());
+      // A single file is renamed in dir.
+      Path inDir = config.persistence.directory().resolve(renamedName);
+      Path renamed = Files.exists(inDir) ? inDir : converted.resolveSibling(renamedName);
+      if (Files.exists(renamed) && !place.hasFiles()) {
+        moveIntoPlace(converted, place);
         LOG.warn(
             "the redis-server AOF was imported before a crash. It was renamed to {},"
                 + " unchanged, and can be deleted unless INFO persistence lists skipped data",

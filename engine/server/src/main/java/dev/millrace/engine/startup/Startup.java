@@ -137,7 +137,7 @@ public record Startup(
     // Lock the directory first, or recovery could mistake another server's unfinished write for
     // corruption.
     directories.lock(config.persistence.logDirectory(), DirectoryLock.SHUTDOWN_WAIT);
-    RedisLogImport.finishInterrupted(config);
+    RedisLogImport.finishInterrupted(environment, config);
     new StartChoice(environment, config).withAof();
     AbandonedMark.clear(config.persistence.logDirectory());
     RedisLog redisLog = RedisLog.find(config);

@@ -175,16 +175,14 @@ class EarlierDumpTest {
 
   @Test
   @Simulated
-  void theLatestDumpShouldBeReplacedAfterItsNoteCouldNotBeWritten() throws IOException {
+  void theLatestDumpShouldBeKeptAfterItsNoteCouldNotBeWritten() throws IOException {
     SimulatedServer server = SimulatedServer.start("appendonly yes", "save \"\"");
     saved(server);
     Files.createDirectory(note(server).resolveSibling("dump.tmp"));
-    saved(server);
+    String latest = saved(server);
     assertThat(server.log()).contains("Cannot write " + note(server));
-    server.stop();
-    server.restart();
-
-    assertSetsNothingAside(server);
+    restartWith(server, latest);
+    assertNamesAndKeeps(server, latest);
   }
 
   @Test
@@ -239,22 +237,16 @@ class EarlierDumpTest {
     run(server, "CONFIG SET dbfilename b.rdb, SAVE, CONFIG SET dbfilename dump.rdb, SAVE");
     run(server, "CONFIG SET dbfilename b.rdb, SAVE");
     assertThat(server.directory().resolve("b.rdb")).exists();
-    server.stop();
-    server.restart();
-
     assertSetsNothingAside(server);
   }
 
   @Test
   @Simulated
-  void anUpgradeShouldTellTheLatestDumpFromAnEarlierOne() throws IOException {
+  void aDumpOfTheOwnHistoryShouldBeKeptIfTheAofHasNoNote() throws IOException {
     SimulatedServer server = SimulatedServer.start("appendonly yes", "save \"\"");
     String earlier = ofEarlierRelease(saved(server));
-    String latest = ofEarlierRelease(saved(server));
+    saved(server);
     Files.delete(note(server));
-    restartWith(server, latest);
-    assertThat(server.log()).doesNotContain(WARNING);
-
     restartWith(server, earlier);
     assertNamesAndKeeps(server, earlier);
   }
@@ -269,7 +261,6 @@ class EarlierDumpTest {
     String latest = ofEarlierRelease(saved(server));
     Files.writeString(note(server), note);
     restartWith(server, latest);
-
     assertSetsNothingAside(server);
   }
 }

@@ -166,6 +166,23 @@ class RedisLogTest {
     }
   }
 
+  @Test
+  void anImportShouldStayBehindASymbolicLink(@TempDir Path volume) throws Exception {
+    useOriginal();
+    Path link = directory.resolve("appendonlydir");
+    Path target = Files.move(link, volume.resolve("aof"));
+    Files.createSymbolicLink(link, target);
+    for (int start = 0; start < 2; start++) {
+      try (InProcessServer server = InProcessServer.start(directory, WITH_AOF)) {
+        assertDataset(server, originalDigest);
+      }
+      assertThat(link).isSymbolicLink();
+      assertThat(target)
+          .isDirectoryContaining("glob:**/base-*.rdb")
+          .isDirectoryContaining("glob:**/appendonlydir.redis-*");
+    }
+  }
+
   @ParameterizedTest
   @CsvSource({
     "a command cut short, yes, ",
