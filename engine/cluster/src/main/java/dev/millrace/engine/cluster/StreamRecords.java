@@ -4,6 +4,7 @@ import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.cluster.migration.Copies;
 import dev.millrace.engine.cluster.state.RecordStore;
 import dev.millrace.engine.command.SlotRecordPing;
+import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.replication.ReplicaLinks;
 import java.util.BitSet;
@@ -41,10 +42,21 @@ final class StreamRecords implements RecordStore {
 
   @Override
   public boolean endsUnder(String replicationId) {
+    return reaches(replicationId, server.replication().offset());
+  }
+
+  @Override
+  public boolean endsWithRecordAfter(String replicationId) {
+    int pingBytes = ReplicationStream.pingBytes(SlotRecordPing.argument(latest()));
+    return !latest().isEmpty()
+        && !latest().contains(replicationId)
+        && reaches(replicationId, server.replication().offset() - pingBytes);
+  }
+
+  private boolean reaches(String replicationId, long offset) {
     ReplicationId id = ReplicationId.tryParse(replicationId);
-    long end = server.replication().offset();
     return id != null
-        && server.replication().history().covers(id, Math.max(0, end - SELECTS_BYTES));
+        && server.replication().history().covers(id, Math.max(0, offset - SELECTS_BYTES));
   }
 
   @Override

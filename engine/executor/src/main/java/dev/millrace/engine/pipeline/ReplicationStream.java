@@ -251,8 +251,16 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
 
   /** Appends a PING with an argument, which only Millrace replicas interpret. */
   public void ping(byte[] argument) {
-    String head = "*2\r\n$4\r\nPING\r\n$" + argument.length + "\r\n";
-    appendNeutral(head.getBytes(StandardCharsets.US_ASCII), argument, LINE_END);
+    appendNeutral(pingHead(argument), argument, LINE_END);
+  }
+
+  /** The length of {@link #ping(byte[])} in the stream. */
+  public static int pingBytes(byte[] argument) {
+    return pingHead(argument).length + argument.length + LINE_END.length;
+  }
+
+  private static byte[] pingHead(byte[] argument) {
+    return ("*2\r\n$4\r\nPING\r\n$" + argument.length + "\r\n").getBytes(StandardCharsets.US_ASCII);
   }
 
   /** Appends the REPLCONF GETACK that asks every replica for its offset. */

@@ -61,7 +61,7 @@ public final class UnsettledKeys implements SentKeys {
     String text = server.keyspace().shardState().sentKeys();
     String[] words = text.split(" ", -1);
     // A leader that has not repeated the list may have moved its keys since.
-    boolean isCurrent = stream.endsUnder(words[0]);
+    boolean isCurrent = stream.endsUnder(words[0]) || stream.endsWithRecordAfter(words[0]);
     adoption.run();
     bySlot.clear();
     for (int i = 1; i < words.length; i++) {

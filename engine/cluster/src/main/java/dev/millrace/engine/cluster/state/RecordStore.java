@@ -13,6 +13,12 @@ public interface RecordStore {
   /** Whether no command that this node has was written under a later replication ID. */
   boolean endsUnder(String replicationId);
 
+  /**
+   * Whether all that was written under a later replication ID is the record with which the next
+   * leader began. That leader has then served nothing.
+   */
+  boolean endsWithRecordAfter(String replicationId);
+
   /** Whether the stream may grow. It may not while the server shuts down. */
   boolean isWritable();
 

@@ -31,32 +31,4 @@ public record Header(
     boolean ok,
     boolean paused,
     boolean forced,
-    boolean hidden) {
-  /** The header of a node that clients may use. */
-  public Header(
-      String sender,
-      String master,
-      Set<NodeFlag> flags,
-      Address address,
-      long currentEpoch,
-      long configEpoch,
-      long offset,
-      BitSet slots,
-      boolean ok,
-      boolean paused,
-      boolean forced) {
-    this(
-        sender,
-        master,
-        flags,
-        address,
-        currentEpoch,
-        configEpoch,
-        offset,
-        slots,
-        ok,
-        paused,
-        forced,
-        false);
-  }
-}
+    boolean hidden) {}

@@ -151,6 +151,7 @@ final class Member implements Settings {
             slots(slots),
             true,
             false,
+            false,
             false);
     Body body = new Body.Nodes(List.of(), "");
     packetHandler.handle(
@@ -170,7 +171,8 @@ final class Member implements Settings {
         shard.slots,
         true,
         false,
-        forced);
+        forced,
+        false);
   }
 
   static BitSet slots(int... slots) {

@@ -18,7 +18,18 @@ class RestoredPeersTest {
     return RestoredPeers.forgottenSlots(
         peer,
         new Header(
-            peer.id(), master, Set.of(), peer.address(), 9, epoch, 0, slots, true, false, false));
+            peer.id(),
+            master,
+            Set.of(),
+            peer.address(),
+            9,
+            epoch,
+            0,
+            slots,
+            true,
+            false,
+            false,
+            false));
   }
 
   @Test

@@ -133,6 +133,7 @@ class PacketCodecTest {
             new BitSet(),
             true,
             false,
+            false,
             false);
     Gossip bad = new Gossip("Not an ID", 0, 0, Address.UNKNOWN, NodeFlag.of(1));
     Packet packet =
@@ -184,6 +185,7 @@ class PacketCodecTest {
             -2,
             Long.MAX_VALUE,
             new BitSet(),
+            false,
             false,
             false,
             false);
