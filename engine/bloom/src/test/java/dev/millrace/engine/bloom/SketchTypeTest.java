@@ -77,6 +77,13 @@ class SketchTypeTest {
     assertThat(effect).startsWith("1", "RESTORE", "k", "9000000000000").endsWith("ABSTTL");
   }
 
+  @Test
+  void aCopyThatNoRestoreCanCarryShouldBeRefused() {
+    master.run("CMS.INITBYDIM k 70000000 2;SET c old");
+    assertThat(master.run("COPY k c REPLACE")).startsWith("-ERR not supported for this module key");
+    assertThat(master.run("TYPE c")).isEqualTo("+string");
+  }
+
   private static String smallOrLargeWrite(Kind kind, SplittableRandom random) {
     String large = ModuleTypeModel.KEYS.getLast();
     String small = ModuleTypeModel.KEYS.get(random.nextInt(2));

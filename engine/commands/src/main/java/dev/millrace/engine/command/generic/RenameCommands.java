@@ -43,6 +43,9 @@ final class RenameCommands implements CommandGroup {
   private static final CommandError NOT_AN_INT =
       new CommandError("ERR value is out of range, value must between -2147483648 and 2147483647");
 
+  private static final CommandError TOO_LARGE_TO_COPY =
+      new CommandError("ERR not supported for this module key above 512 MiB");
+
   /** The default limit of a bulk argument. */
   private static final long RESTORED_BYTES_MAX = 512L << 20;
 
@@ -185,6 +188,9 @@ final class RenameCommands implements CommandGroup {
       call.reply().integer(0);
       return;
     }
+    if (restoredBytes(call, entry) > RESTORED_BYTES_MAX) {
+      throw TOO_LARGE_TO_COPY;
+    }
     long targetHash = call.keyHash(2);
     int before = Overwrites.before(call, target, 2);
     long replaced = target.findForWrite(call.address(2), call.length(2), targetHash);
@@ -204,13 +210,19 @@ final class RenameCommands implements CommandGroup {
     call.reply().integer(1);
   }
 
+  /** The size of a value whose COPY is propagated as RESTORE; -1 for any other. */
+  private static long restoredBytes(Call call, long entry) {
+    return Entry.isModuleValue(entry)
+            && !call.isReplayed()
+            && call.keyspace().valueType(Entry.type(entry)) instanceof ModuleType type
+            && !type.isCopyableInRedis()
+        ? type.externalBytes(entry)
+        : -1;
+  }
+
   /** Propagates RESTORE in place of a COPY that a stock replica would refuse. */
   private void propagateCopy(Call call, Database target, long copy) {
-    if (Entry.isModuleValue(copy)
-        && !call.isReplayed()
-        && call.keyspace().valueType(Entry.type(copy)) instanceof ModuleType type
-        && !type.isCopyableInRedis()
-        && type.externalBytes(copy) <= RESTORED_BYTES_MAX
+    if (restoredBytes(call, copy) >= 0
         && payload.encode(copy, new StoredTypes(call.keyspace()), compresses.getAsBoolean())) {
       call.effect(target, 6)
           .argument("RESTORE")
