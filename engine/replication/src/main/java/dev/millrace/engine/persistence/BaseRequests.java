@@ -218,6 +218,11 @@ public final class BaseRequests implements Slice {
     return has(Cause.APPENDONLY);
   }
 
+  /** Whether the last attempt has failed, and the next one is not due yet. */
+  boolean awaitsRetry() {
+    return !retry.isOver(monotonicMillis.getAsLong());
+  }
+
   /** Whether a base snapshot was requested and has not started yet. */
   boolean isBaseQueued() {
     return !Collections.disjoint(FOR_BASE, queue);

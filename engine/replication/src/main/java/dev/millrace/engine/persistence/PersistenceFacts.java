@@ -119,7 +119,7 @@ final class PersistenceFacts implements PersistenceStatus {
   public boolean isTakingBase() {
     return bases.isInProgress()
         || (baseRequests.isBaseQueued() && saveRequests.isSavingFlush())
-        || (baseRequests.isStartingForRestart() && !snapshots.isRunning())
+        || (baseRequests.isStartingForRestart() && !isStartDeferred())
         || baseRequests.has(BaseRequests.Cause.PROMOTION)
         || lifeCycle.state() == LogState.RENEWING;
   }
@@ -127,7 +127,11 @@ final class PersistenceFacts implements PersistenceStatus {
   @Override
   public boolean isBaseScheduled() {
     return baseRequests.isBaseScheduled()
-        || (baseRequests.isStartingForRestart() && snapshots.isRunning());
+        || (baseRequests.isStartingForRestart() && isStartDeferred());
+  }
+
+  private boolean isStartDeferred() {
+    return snapshots.isRunning() || baseRequests.awaitsRetry();
   }
 
   @Override

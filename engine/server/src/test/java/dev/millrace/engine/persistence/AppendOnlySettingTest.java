@@ -76,6 +76,7 @@ class AppendOnlySettingTest {
       server.client().text("CONFIG", "SET", "appendonly", "yes");
       await()
           .until(() -> server.infoField("persistence", "aof_last_bgrewrite_status").equals("err"));
+      await().until(() -> server.infoNumber("persistence", "aof_rewrite_in_progress") == 0);
 
       Files.delete(dangling);
       await()
