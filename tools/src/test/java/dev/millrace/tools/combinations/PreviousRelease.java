@@ -15,7 +15,17 @@ import java.util.Objects;
 /** An earlier release, which is built from the repository's history once and then cached. */
 final class PreviousRelease implements Release {
   private static final Map<String, String> COMMITS =
-      Map.of("0.5.0", "ff455bd6", "0.6.0", "75dfc12bb", "0.7.0", "72e599f4d", "0.8.0", "324529d91");
+      Map.of(
+          "0.5.0",
+          "ff455bd6",
+          "0.6.0",
+          "75dfc12bb",
+          "0.7.0",
+          "72e599f4d",
+          "0.8.0",
+          "324529d91",
+          "0.9.0",
+          "a30042341");
 
   private final Path home;
 

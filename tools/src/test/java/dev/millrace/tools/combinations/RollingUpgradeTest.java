@@ -49,7 +49,10 @@ class RollingUpgradeTest {
     "0.7.0, VOTERS",
     "0.8.0, SENTINEL",
     "0.8.0, CLUSTER",
-    "0.8.0, VOTERS"
+    "0.8.0, VOTERS",
+    "0.9.0, SENTINEL",
+    "0.9.0, CLUSTER",
+    "0.9.0, VOTERS"
   })
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void upgradeAndDowngradeShouldLoseNoAcknowledgedWrite(String version, Kind kind)
