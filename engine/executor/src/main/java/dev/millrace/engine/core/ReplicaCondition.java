@@ -101,9 +101,6 @@ public final class ReplicaCondition {
   /**
    * Whether the dataset contains every write up to its offset. A promotion requires that, because a
    * failover compares replicas by their offsets.
-   *
-   * <p>Keys that are missing because of {@code repl-sync-less} do not prevent a promotion. Users of
-   * that option accept the loss of those keys, and the option cannot be combined with voters.
    */
   public boolean isComplete() {
     return match == Match.AT_OFFSET

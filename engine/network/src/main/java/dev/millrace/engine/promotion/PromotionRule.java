@@ -91,8 +91,8 @@ public final class PromotionRule {
               + " database 0";
       case NEVER_SYNCED -> "it has never synced with this master";
       case SKIPPED_DATA ->
-          "it has skipped data of unsupported types (see INFO persistence), which its promotion"
-              + " would erase";
+          "it has skipped data of unsupported types (see INFO persistence) or a full sync"
+              + " (repl-sync-less), and its promotion would erase that data";
       case DISCONNECTED ->
           "the age of its data is unknown, and its link has been down for too long or has never"
               + " been up";

@@ -221,7 +221,9 @@ final class ReplicaRole implements Role {
     if (!isComplete()) {
       return Content.INCOMPLETE;
     }
-    return stream.lacksSkippedData() ? Content.SKIPPED_DATA : Content.COMPLETE;
+    return stream.lacksSkippedData() || condition.lacksKeys()
+        ? Content.SKIPPED_DATA
+        : Content.COMPLETE;
   }
 
   private long linkDownMillis() {

@@ -2,6 +2,7 @@ package dev.millrace.engine.replication;
 
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.resync.ResyncDecision;
+import dev.millrace.aof.resync.ResyncPolicy;
 import dev.millrace.aof.resync.ResyncSources;
 import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.engine.admin.info.InfoWriter;
@@ -135,10 +136,16 @@ final class AbsenceWatch {
 
   private Outlook outlook(AbsentReplica replica, ResyncSources sources, long nowMillis) {
     SegmentedLog log = replication.log().log();
+    PromotableStockReplicas stock = replication.stockReplicas();
+    // The AOF serves such a replica for seconds at most, so only the backlog counts for it.
+    boolean isPromotable = stock.includes(replica, nowMillis);
     return Outlook.of(
         replica,
         sources,
-        log == null ? null : log.retention().headroom(replica.offset(), sources.end()),
+        isPromotable ? stock::decideCautiously : ResyncPolicy::decide,
+        log == null || isPromotable
+            ? null
+            : log.retention().headroom(replica.offset(), sources.end()),
         replication.claims().graceOf(replica, sources.end(), nowMillis),
         backlogBytes.getAsLong(),
         window.bytesPerSecond(nowMillis));
@@ -195,6 +202,9 @@ final class AbsenceWatch {
   private static String remedy(Outlook outlook) {
     if (outlook.rule() == ResyncDecision.Rule.BEFORE_BACKLOG) {
       return "set appendonly yes";
+    }
+    if (outlook.rule() == ResyncDecision.Rule.STALE_STOCK_REPLICA) {
+      return "set " + outlook.setting() + " no, provided that no stock replica can be promoted";
     }
     return outlook.setting().isEmpty()
         ? "free space on the volume, which is a tighter limit than aof-retention-size"

@@ -13,6 +13,7 @@ import dev.millrace.engine.config.ReplicaOf;
  * @param sinceMillis the time of last contact: monotonic, but a Unix time in the {@link
  *     ReplicasFile}
  * @param reported the state that the server log last reported for the replica
+ * @param isStock whether this process has seen it to be a Redis or Valkey server
  */
 record AbsentReplica(
     ReplicaOf address,
@@ -20,7 +21,8 @@ record AbsentReplica(
     long offset,
     long sentOffset,
     long sinceMillis,
-    Outlook.State reported) {
+    Outlook.State reported,
+    boolean isStock) {
 
   /**
    * The AOF keeps data that was sent to a replica until the replica acknowledges it, but at most
@@ -47,15 +49,15 @@ record AbsentReplica(
   }
 
   AbsentReplica withSince(long millis) {
-    return new AbsentReplica(address, id, offset, sentOffset, millis, reported);
+    return new AbsentReplica(address, id, offset, sentOffset, millis, reported, isStock);
   }
 
   AbsentReplica withOffset(long acknowledged) {
-    return new AbsentReplica(address, id, acknowledged, sentOffset, sinceMillis, reported);
+    return new AbsentReplica(address, id, acknowledged, sentOffset, sinceMillis, reported, isStock);
   }
 
   AbsentReplica withReported(Outlook.State state) {
-    return new AbsentReplica(address, id, offset, sentOffset, sinceMillis, state);
+    return new AbsentReplica(address, id, offset, sentOffset, sinceMillis, state, isStock);
   }
 
   /**
@@ -64,6 +66,6 @@ record AbsentReplica(
    * server keeps sending after the entry is saved.
    */
   AbsentReplica afterCrash(long nowMillis) {
-    return new AbsentReplica(address, id, offset, Long.MAX_VALUE, nowMillis, reported);
+    return new AbsentReplica(address, id, offset, Long.MAX_VALUE, nowMillis, reported, isStock);
   }
 }

@@ -36,7 +36,7 @@ record HandoverRule(ToLongFunction<Replica> lagMillis, LongSupplier limitSeconds
   void require(List<Replica> candidates, Kind kind) {
     String refusal = null;
     for (Replica replica : candidates) {
-      if (replica.isOnlineServer()) {
+      if (replica.isCopy()) {
         PromotionRefusal found = refusal(replica, kind);
         if (found == null) {
           return;

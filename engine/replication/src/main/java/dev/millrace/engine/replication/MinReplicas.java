@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Enforces {@code min-replicas-to-write}. As in Redis, a good replica must have contacted the
- * master within {@code min-replicas-max-lag} seconds. It must also be a server, and have
+ * master within {@code min-replicas-max-lag} seconds. It must also be promotable, and have
  * acknowledged every write older than that limit.
  *
  * <p>Owned by: executor thread.
@@ -64,7 +64,7 @@ public final class MinReplicas {
   }
 
   private boolean isAlive(Replica replica, long nowMillis) {
-    return replica.isOnlineServer()
+    return replica.isCopy()
         && nowMillis - replica.ackMillis() <= settings.minReplicasMaxLag.value() * 1000;
   }
 

@@ -6,6 +6,7 @@ import dev.millrace.aof.resync.ResyncRequest;
 import dev.millrace.aof.resync.ResyncSources;
 import dev.millrace.aof.retention.Headroom;
 import dev.millrace.backlog.OffsetRange;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +65,7 @@ record Outlook(
   static Outlook of(
       AbsentReplica replica,
       ResyncSources sources,
+      Function<ResyncRequest, ResyncDecision> policy,
       @Nullable Headroom onDisk,
       @Nullable Headroom grace,
       long backlogBytes,
@@ -71,7 +73,7 @@ record Outlook(
     long offset = replica.offset();
     long missed = Math.max(0, sources.end() - offset);
     ResyncDecision decision =
-        ResyncPolicy.decide(new ResyncRequest("", replica.id(), offset, true, sources));
+        policy.apply(new ResyncRequest("", replica.id(), offset, true, sources));
     if (decision.outcome() == ResyncDecision.Outcome.FULL) {
       return new Outlook(decision.rule(), missed, 0, 0, 0, decision.setting());
     }

@@ -64,10 +64,26 @@ final class PromotableStockReplicas {
 
   /** Whether a failover could promote this replica without knowing the age of its data. */
   boolean includes(Replica replica, long nowMillis) {
-    return isCandidate(replica)
-        && (config.cluster.enabled.value()
-            || !sinceSentinelLeft.isOver(nowMillis)
-            || clients.all().stream().anyMatch(PromotableStockReplicas::isStockSentinel));
+    return isCandidate(replica) && isWatched(nowMillis);
+  }
+
+  /** As {@link #includes(Replica, long)}, for one that is away. */
+  boolean includes(AbsentReplica replica, long nowMillis) {
+    return replica.isStock() && isOn() && isWatched(nowMillis);
+  }
+
+  private boolean isWatched(long nowMillis) {
+    return config.cluster.enabled.value()
+        || !sinceSentinelLeft.isOver(nowMillis)
+        || clients.all().stream().anyMatch(PromotableStockReplicas::isStockSentinel);
+  }
+
+  /** Decides the PSYNC of a replica that this rule includes. */
+  ResyncDecision decideCautiously(ResyncRequest request) {
+    return ResyncPolicy.decideForPromotableStock(
+        request,
+        ageMillis.applyAsLong(request.requestedStart()),
+        config.replication.replicaMaxStaleness.value() * 1000);
   }
 
   /**
@@ -80,11 +96,7 @@ final class PromotableStockReplicas {
     if (!isCandidate(replica) || replica.channel() != null) {
       return ordinary;
     }
-    ResyncDecision cautious =
-        ResyncPolicy.decideForPromotableStock(
-            request,
-            ageMillis.applyAsLong(request.requestedStart()),
-            config.replication.replicaMaxStaleness.value() * 1000);
+    ResyncDecision cautious = decideCautiously(request);
     if (cautious.outcome() == ordinary.outcome() || includes(replica, nowMillis)) {
       return cautious;
     }
@@ -92,10 +104,11 @@ final class PromotableStockReplicas {
   }
 
   private boolean isCandidate(Replica replica) {
-    return config.replication.replStockReplicasPromotable.value()
-        && !stream.isFollowing()
-        && replica.isServer()
-        && !replica.has(Capability.MILLRACE);
+    return isOn() && replica.isStock();
+  }
+
+  private boolean isOn() {
+    return config.replication.replStockReplicasPromotable.value() && !stream.isFollowing();
   }
 
   private static boolean isStockSentinel(Client client) {

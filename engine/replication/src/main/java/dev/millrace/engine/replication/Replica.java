@@ -444,9 +444,19 @@ public final class Replica {
     return listeningPort > 0 && listeningPort <= PORT_MAX;
   }
 
-  /** Whether this is a server that receives the stream. Only those count as copies of a write. */
+  /** Whether this is a Redis or Valkey server. */
+  boolean isStock() {
+    return isServer() && !has(Capability.MILLRACE);
+  }
+
+  /** Whether this is a server that receives the stream. */
   boolean isOnlineServer() {
     return isServer() && state == State.ONLINE;
+  }
+
+  /** Whether it counts as a copy of a write: only if a failover could promote it. */
+  boolean isCopy() {
+    return isOnlineServer() && !has(Capability.DELAYED) && request != Request.STREAM_ONLY;
   }
 
   /**
@@ -476,7 +486,8 @@ public final class Replica {
         ackOffset,
         sent,
         ackMillis,
-        Outlook.State.RESUMABLE);
+        Outlook.State.RESUMABLE,
+        isStock());
   }
 
   /** As {@link #position}, but null for a tool, and for a connection that is stale. */

@@ -46,7 +46,7 @@ public final class ReplicaList {
   static String format(
       ReplicaOf self, ReplicationId id, Stream<KnownReplica> others, long nowMillis) {
     AbsentReplica own =
-        new AbsentReplica(self, id, 0, Long.MAX_VALUE, nowMillis, Outlook.State.RESUMABLE);
+        new AbsentReplica(self, id, 0, Long.MAX_VALUE, nowMillis, Outlook.State.RESUMABLE, false);
     List<KnownReplica> all = new ArrayList<>();
     all.add(new KnownReplica(KnownReplica.Status.MASTER, own, null));
     others
@@ -89,7 +89,8 @@ public final class ReplicaList {
             Long.parseLong(fields[4]),
             Long.parseLong(fields[5]),
             nowMillis - Long.parseLong(fields[6]),
-            Outlook.State.RESUMABLE);
+            Outlook.State.RESUMABLE,
+            false);
     long graceMillis = Long.parseLong(fields[7]);
     Claim claim = new Claim(position.neededOffset(), Long.parseLong(fields[8]));
     return new KnownReplica(

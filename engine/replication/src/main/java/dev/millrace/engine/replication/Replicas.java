@@ -214,7 +214,7 @@ public final class Replicas {
   public int acknowledged(long offset) {
     int count = 0;
     for (Replica replica : attached) {
-      if (replica.isOnlineServer() && replica.ackOffset() >= offset) {
+      if (replica.isCopy() && replica.ackOffset() >= offset) {
         count++;
       }
     }
@@ -225,7 +225,7 @@ public final class Replicas {
   int durable(long offset) {
     int count = 0;
     for (Replica replica : attached) {
-      if (replica.isOnlineServer() && replica.durableOffset() >= offset) {
+      if (replica.isCopy() && replica.durableOffset() >= offset) {
         count++;
       }
     }

@@ -109,7 +109,8 @@ final class ReplicasFile {
         Long.parseLong(fields[3]),
         Long.parseLong(fields[4]),
         Long.parseLong(fields[5]),
-        Outlook.State.valueOf(fields[6]));
+        Outlook.State.valueOf(fields[6]),
+        false);
   }
 
   /** Replaces the content atomically; does nothing after {@link #writeLast}. */

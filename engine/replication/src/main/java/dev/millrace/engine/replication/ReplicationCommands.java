@@ -222,8 +222,8 @@ public final class ReplicationCommands implements CommandGroup {
     // The master may have chosen this replica by itself, and would lose that data in its full sync.
     if (role.facts().content() == ReplicaFacts.Content.SKIPPED_DATA) {
       throw new CommandError(
-          "ERR PSYNC FAILOVER can't be sent to a replica that has skipped unsupported types. To"
-              + " accept the loss of that data, stop the writers and run REPLICAOF NO ONE on it.");
+          "ERR PSYNC FAILOVER can't be sent to a replica that has skipped unsupported types or its"
+              + " full sync. To accept the loss of that data, stop the writers and run REPLICAOF NO ONE on it.");
     }
     role.promote();
   }

@@ -168,7 +168,7 @@ final class Resyncs {
     if (!psync.requestedId().equals("?")) {
       partialErrorCount++;
     }
-    if (fullSyncs.lacksSkippedData() && replica.isServer() && !replica.has(Capability.MILLRACE)) {
+    if (fullSyncs.lacksSkippedData() && replica.isStock()) {
       // Only Millrace reports what a base lacks. After any other error code, Redis would try SYNC.
       LOG.warn("Refusing replica {}: {}", replica.remoteAddress(), INCOMPLETE);
       replica.client().reply().error("NOMASTERLINK " + INCOMPLETE);

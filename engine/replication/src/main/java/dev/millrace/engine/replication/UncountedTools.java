@@ -6,8 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the operator when a number of replicas would be reached only with a backup or another tool,
- * which does not count because no failover can promote it.
+ * Tells the operator when a number of replicas would be reached only with a peer that does not
+ * count ({@link Replica#isCopy}), such as a backup.
  *
  * <p>Owned by: executor thread.
  */
@@ -28,7 +28,7 @@ final class UncountedTools {
     int tools = 0;
     for (int i = 0; i < attached.size(); i++) {
       Replica replica = attached.get(i);
-      if (replica.isOnlineServer()) {
+      if (replica.isCopy()) {
         servers++;
       } else if (replica.state() == Replica.State.ONLINE && replica.acknowledges()) {
         tools++;
@@ -36,9 +36,9 @@ final class UncountedTools {
     }
     if (servers < wanted && servers + tools >= wanted && warning.restartIfOver(nowMillis)) {
       LOG.warn(
-          "{} asks for {} replicas and has {}. A backup, or any other peer that announces no port,"
-              + " is not counted, because a failover cannot promote it. If the number includes the"
-              + " backup, lower it.",
+          "{} asks for {} replicas and has {}. A backup, a delayed replica or one with"
+              + " repl-sync-less is not counted, because a failover cannot promote it. If the"
+              + " number includes such a peer, lower it.",
           asker,
           wanted,
           servers);

@@ -3,6 +3,7 @@ package dev.millrace.engine.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.aof.resync.ResyncDecision.Rule;
+import dev.millrace.aof.resync.ResyncPolicy;
 import dev.millrace.aof.resync.ResyncSources;
 import dev.millrace.aof.retention.Headroom;
 import dev.millrace.aof.retention.RetentionLimit;
@@ -34,7 +35,7 @@ class OutlookTest {
 
   private Outlook at(long offset, @Nullable Headroom onDisk) {
     return Outlook.of(
-        new AbsentReplica(new ReplicaOf("r", 1), ID, offset, offset, 0, State.RESUMABLE),
+        new AbsentReplica(new ReplicaOf("r", 1), ID, offset, offset, 0, State.RESUMABLE, false),
         new ResyncSources(
             history,
             10_000,
@@ -44,6 +45,7 @@ class OutlookTest {
             RetentionLimit.SIZE,
             1_000,
             gapPercent),
+        ResyncPolicy::decide,
         onDisk,
         grace,
         100,

@@ -63,7 +63,7 @@ class ReplicasOnDiskTest implements OffExecutor {
   private static List<AbsentReplica> at(long offset) {
     return List.of(
         new AbsentReplica(
-            new ReplicaOf("::1", 6380), ID, offset, offset + 5, 7, Outlook.State.AT_RISK));
+            new ReplicaOf("::1", 6380), ID, offset, offset + 5, 7, Outlook.State.AT_RISK, false));
   }
 
   private static ReplicasOnDisk.State ofMaster(

@@ -80,6 +80,27 @@ class PromotableStockReplicaTest {
 
   @Simulated
   @Test
+  void anAbsentStockReplicaIsListedAsLostOnceItWouldGetAFullSync() {
+    try (SimulatedServer master = master();
+        RespClient _ = named(master, STOCK_SENTINEL)) {
+      try (RespClient replica = master.connect()) {
+        replica.text("REPLCONF", "listening-port", 7000, "capa", "psync2");
+        replica.text(
+            "PSYNC", master.infoField("replication", "master_replid"), master.offset() + 1);
+        replica.send("REPLCONF", "ACK", master.offset());
+        sleepMillis(100);
+      }
+      missOldWrites(master);
+      assertThat(master.infoField("replication", "absent_replica0"))
+          .contains("state=lost", "setting=repl-stock-replicas-promotable");
+
+      master.client().text("CONFIG", "SET", "repl-stock-replicas-promotable", "no");
+      assertThat(master.infoField("replication", "absent_replica0")).contains("state=resumable");
+    }
+  }
+
+  @Simulated
+  @Test
   void aStockSentinelCountsAlsoWithoutANameAndOursDoesNot() {
     try (SimulatedServer master = master();
         RespClient ours = named(master, "sentinel-0123abcd-millrace-pubsub");

@@ -39,6 +39,7 @@ class SyncLessTest {
       awaitCaughtUp(master, replica);
       assertThat(replica.client().text("DBSIZE")).isEqualTo("0");
       assertThat(replica.infoNumber("replication", "repl_sync_less")).isEqualTo(1);
+      assertThat(replica.infoNumber("replication", "slave_priority")).isZero();
 
       client.text("SET", "new", "v");
       client.text("RENAME", "old", "renamed");
@@ -66,7 +67,7 @@ class SyncLessTest {
       assertThat(master.infoNumber("stats", "sync_full")).isZero();
       assertThat(master.infoNumber("stats", "sync_partial_ok")).isEqualTo(1);
       assertThat(master.infoNumber("replication", "repl_bytes_from_base")).isZero();
-      assertThat(master.client().call("WAIT", "1", "10000")).isEqualTo(1L);
+      assertThat(master.client().call("WAIT", "1", "100")).isEqualTo(0L);
 
       // After a restart, the replica resumes from the end of its AOF.
       replica.stop();
