@@ -36,6 +36,12 @@ public final class BaseDrafts {
     return withSpace(new BaseDraft(log, "", offset, pin, expectedBytes));
   }
 
+  /** As {@link #newBase}, for a master's base at an offset that the AOF has yet to reach. */
+  public BaseDraft newFetchedBase(long offset, long bytes) throws IOException {
+    Pin pin = Check.present(log.pin(offset), "the log at its base");
+    return withSpace(new BaseDraft(log, "fetched-", offset, pin, bytes));
+  }
+
   /**
    * Starts writing a snapshot of this server's own dataset. {@link SegmentedLog#restart} later
    * replaces the whole AOF with that snapshot.

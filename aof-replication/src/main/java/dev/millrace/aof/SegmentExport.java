@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by: one thread at a time. The static methods do no I/O, so the executor may call them.
  */
-public final class SegmentExport implements AutoCloseable {
+public final class SegmentExport implements FileExport {
   private static final long STEP_BYTES = 4 << 20;
 
   private final SegmentedLog log;
@@ -75,7 +75,7 @@ public final class SegmentExport implements AutoCloseable {
     return offer;
   }
 
-  /** Verifies a part. Returns the number of bytes read, or 0 once {@link #crc32c} is known. */
+  @Override
   public long verifyStep() throws IOException {
     requireHeld();
     long plainBytes = offer.end() - offer.start();
@@ -101,36 +101,37 @@ public final class SegmentExport implements AutoCloseable {
     return bytes;
   }
 
-  /** The checksum of the offer's plain bytes. */
+  @Override
   public int crc32c() {
     return crc32c;
   }
 
-  /** The bytes that {@link #advance} has not passed yet; null if there are none. */
+  @Override
   public @Nullable SegmentPiece rest() {
     SegmentFile verified = Check.present(file, "the file of a verified segment");
     long bytes = offer.storedBytes() - position;
     return bytes == 0 ? null : new SegmentPiece(verified, position, bytes, offer.start());
   }
 
+  @Override
   public void advance(long bytes) {
     position += bytes;
   }
 
-  /** As {@link #verifyStep}, for the segment before this one, which is probably asked for next. */
-  public long verifyOlderStep() throws IOException {
+  /** The segment before this one is probably asked for next. */
+  @Override
+  public long verifyNextStep() throws IOException {
     Segment older = log.segmentAt(offer.start() - 1);
     return older == null || older.isBad()
         ? 0
         : new SendCheck(log.checks(), older, SendCheck.Scope.COMPLETE_FILES).step();
   }
 
-  /** Throws if retention has revoked the {@link Pin}. */
+  @Override
   public void requireHeld() throws IOException {
     pin.requireNotRevoked();
   }
 
-  /** Call once. */
   @Override
   public void close() throws IOException {
     pin.close();

@@ -1,5 +1,6 @@
 package dev.millrace.aof.transfer;
 
+import dev.millrace.aof.FileExport;
 import dev.millrace.aof.SegmentExport;
 import dev.millrace.aof.SegmentPiece;
 import dev.millrace.aof.SegmentedLog;
@@ -12,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends one older segment with its write times, by the {@link SegmentProtocol}. It takes turns
- * among the replicas that catch up, and never has priority.
+ * Sends one older segment with its write times, by the {@link SegmentProtocol}, or one base ({@link
+ * BaseOffer}). It takes turns among the replicas that catch up, and never has priority.
  *
  * <p>Owned by: the thread that has its turn.
  */
@@ -41,7 +42,8 @@ public final class SegmentTransfer implements TurnTaker {
 
   private final Receiver receiver;
   private final SegmentedLog log;
-  private final SegmentExport export;
+  private final FileExport export;
+  private final String offerLine;
   private final TransferThreads threads;
   private final ReplicationCounters counters;
 
@@ -63,13 +65,44 @@ public final class SegmentTransfer implements TurnTaker {
       long timesUpTo,
       TransferThreads threads,
       ReplicationCounters counters) {
+    this(
+        receiver,
+        log,
+        export,
+        SegmentProtocol.line(export.offer()),
+        export.offer().start(),
+        timesUpTo,
+        threads,
+        counters);
+  }
+
+  /** Takes ownership of {@code base}. */
+  public SegmentTransfer(
+      Receiver receiver,
+      SegmentedLog log,
+      BaseExport base,
+      TransferThreads threads,
+      ReplicationCounters counters) {
+    this(receiver, log, base, "+" + base.offer().text() + "\r\n", 0, -1, threads, counters);
+  }
+
+  private SegmentTransfer(
+      Receiver receiver,
+      SegmentedLog log,
+      FileExport export,
+      String offerLine,
+      long timesFrom,
+      long timesUpTo,
+      TransferThreads threads,
+      ReplicationCounters counters) {
+    this.offerLine = offerLine;
     this.receiver = receiver;
     this.log = log;
     this.export = export;
     this.threads = threads;
     this.counters = counters;
     this.keepaliveNanos = log.environment().nanoTime();
-    this.timesFrom = export.offer().start();
+    this.timesFrom = timesFrom;
     this.timesUpTo = timesUpTo;
   }
 
@@ -111,7 +144,7 @@ public final class SegmentTransfer implements TurnTaker {
       case VERIFYING -> stage = verify(out);
       case TIMES -> stage = sendTimes(out);
       case BYTES -> stage = send(out);
-      case PREPARING -> stage = verified(out, export.verifyOlderStep()) ? Stage.SENT : stage;
+      case PREPARING -> stage = verified(out, export.verifyNextStep()) ? Stage.SENT : stage;
       case SENT -> {
         return Wait.ENDED;
       }
@@ -123,7 +156,7 @@ public final class SegmentTransfer implements TurnTaker {
     if (!verified(out, export.verifyStep())) {
       return Stage.VERIFYING;
     }
-    out.queue(SegmentProtocol.line(export.offer()));
+    out.queue(offerLine);
     return Stage.TIMES;
   }
 
@@ -148,7 +181,8 @@ public final class SegmentTransfer implements TurnTaker {
   }
 
   private Stage sendTimes(TransferSocket out) throws IOException {
-    List<TimeMark> marks = log.isInMemory() ? List.of() : receiver.times(timesFrom, MARKS_PER_TURN);
+    List<TimeMark> marks =
+        log.isInMemory() || timesUpTo < 0 ? List.of() : receiver.times(timesFrom, MARKS_PER_TURN);
     boolean isLast = marks.size() < MARKS_PER_TURN || marks.getLast().offset() > timesUpTo;
     // The last offset of a page may have more marks, so the next page begins with it.
     long upTo = isLast ? timesUpTo : Math.max(timesFrom, marks.getLast().offset() - 1);

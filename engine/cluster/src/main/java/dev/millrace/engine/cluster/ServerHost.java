@@ -71,7 +71,7 @@ final class ServerHost implements Host {
 
   @Override
   public long offset() {
-    return server().replication().offset();
+    return server().replication().reportedOffset();
   }
 
   @Override

@@ -57,6 +57,9 @@ public record RdbHeader(
   public record ReplicationPoint(
       String id, long offset, int selectedDatabase, boolean hasLocalWrites) {
 
+    /** Marks a dataset that lacks its master's older keys ({@code repl-sync-less}). */
+    public static final String SYNC_LESS = "millrace-sync-less";
+
     /** The name of the aux field that stores {@link #hasLocalWrites}. */
     public static final String LOCAL_WRITES = "millrace-local-writes";
 

@@ -27,6 +27,13 @@ public final class ReplicationSettings {
     ZSTD
   }
 
+  /** The values of {@code repl-skip-replay}. */
+  public enum SkipReplay {
+    NO,
+    AUTO,
+    ALWAYS
+  }
+
   /** What happens when a command from the master fails. */
   public enum PropagationErrorBehavior {
     IGNORE,
@@ -121,6 +128,7 @@ public final class ReplicationSettings {
   public final NumberDirective replicaFullSyncBufferLimit;
 
   public final ChoiceDirective<DisklessLoad> replDisklessLoad;
+  public final ChoiceDirective<SkipReplay> replSkipReplay;
   public final NumberDirective minReplicasToWrite;
   public final NumberDirective minReplicasMaxLag;
   public final ChoiceDirective<PropagationErrorBehavior> propagationErrorBehavior;
@@ -153,6 +161,7 @@ public final class ReplicationSettings {
     replTransferMaxRate = declare.memory("repl-transfer-max-rate", 0, 0, LONG_MAX);
     replCompression = declare.choice("repl-compression", Compression.NO);
     replSyncLess = declare.bool("repl-sync-less", false);
+    replSkipReplay = declare.choice("repl-skip-replay", SkipReplay.AUTO);
     replApplyDelay = declare.integer("repl-apply-delay", 0, 0, INT_MAX);
     replApplyUntil = declare.integer("repl-apply-until", -1, -1, LONG_MAX);
     replBacklogTtl = declare.integer("repl-backlog-ttl", 3600, 0, LONG_MAX);

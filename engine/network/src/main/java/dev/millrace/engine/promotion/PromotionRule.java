@@ -87,12 +87,13 @@ public final class PromotionRule {
     return switch (reason) {
       case INCOMPLETE ->
           "it cannot serve all of its master's data: replication is stuck (see INFO replication), a"
-              + " write has failed, a full sync is incomplete, or a cluster node has keys outside"
-              + " database 0";
+              + " write has failed or waits to be applied, a full sync is incomplete, or a cluster"
+              + " node has keys outside database 0";
       case NEVER_SYNCED -> "it has never synced with this master";
       case SKIPPED_DATA ->
-          "it has skipped data of unsupported types (see INFO persistence) or a full sync"
-              + " (repl-sync-less), and its promotion would erase that data";
+          "it has skipped data of unsupported types (see INFO persistence), a full sync"
+              + " (repl-sync-less) or recent writes (repl-apply-delay), and its promotion would"
+              + " erase that data";
       case DISCONNECTED ->
           "the age of its data is unknown, and its link has been down for too long or has never"
               + " been up";

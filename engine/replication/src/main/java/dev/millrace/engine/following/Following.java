@@ -25,6 +25,7 @@ import dev.millrace.engine.following.link.MasterLinkSettings;
 import dev.millrace.engine.following.queue.CatchUpPace;
 import dev.millrace.engine.following.queue.MasterStreamQueue;
 import dev.millrace.engine.following.queue.ReplicaPosition;
+import dev.millrace.engine.following.queue.Skipping;
 import dev.millrace.engine.following.queue.StreamPipes;
 import dev.millrace.engine.following.state.ConditionFile;
 import dev.millrace.engine.following.stream.FailedCommands;
@@ -42,6 +43,8 @@ import dev.millrace.engine.following.sync.Rollback;
 import dev.millrace.engine.following.sync.RollbackProgress;
 import dev.millrace.engine.following.sync.RollbackStart;
 import dev.millrace.engine.following.sync.SecondDatasetRoom;
+import dev.millrace.engine.following.sync.SkipAhead;
+import dev.millrace.engine.following.sync.SkipObstacles;
 import dev.millrace.engine.following.sync.SyncSpace;
 import dev.millrace.engine.persistence.BaseRequests;
 import dev.millrace.engine.persistence.CurrentAof;
@@ -55,13 +58,16 @@ import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.recovery.CommandTrial;
 import dev.millrace.engine.recovery.PluginCommands;
+import dev.millrace.engine.recovery.RdbAux;
 import dev.millrace.engine.replication.Failover;
 import dev.millrace.engine.replication.ReplicaLinks;
 import dev.millrace.engine.replication.ReplicasAtShutdown;
 import dev.millrace.engine.replication.Role;
 import dev.millrace.engine.replication.Serving;
+import dev.millrace.engine.snapshot.RdbHeader;
 import dev.millrace.engine.tracking.Tracking;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -94,6 +100,8 @@ public final class Following implements AutoCloseable {
   private final MasterStream applier;
   private final Delay delay;
   private final ReplicaPosition position;
+  private final KeyspaceSwap datasets;
+  private final SkipAhead skipAhead;
   private final MasterStreamQueue queue;
   private final RollbackProgress rollbackProgress;
   private final StreamOwnership ownership;
@@ -180,7 +188,9 @@ public final class Following implements AutoCloseable {
             limitFile,
             dataset.clock,
             dataset.clock::fromWall);
-    position = new ReplicaPosition(core.condition(), delay);
+    Skipping skipping =
+        new Skipping(store, applier, delay, core.condition(), storage.lifeCycle()::isLost);
+    position = new ReplicaPosition(core.condition(), delay, skipping);
     queue =
         new MasterStreamQueue(
             link,
@@ -196,7 +206,10 @@ public final class Following implements AutoCloseable {
     ownership = new StreamOwnership(storage, replication, core.condition(), dataset, clients);
     LostMaster lostMaster =
         new LostMaster(clients, dataset.keyspace, store, core.environment()::nanoTime);
-    LinkFollower follower = newFollower(lostMaster, linkSettings.masterCheck(), plugins, listeners);
+    datasets = newSwap(listeners.tracking());
+    skipAhead = newSkipAhead();
+    LinkFollower follower = newFollower(lostMaster, linkSettings.masterCheck(), plugins);
+    follower.onStream(skipAhead::streamBegins);
     role =
         new ReplicaRole(
             config.replication,
@@ -215,25 +228,42 @@ public final class Following implements AutoCloseable {
             config, storage, replication, link, linkSettings, ownership::wouldKeepHistory);
   }
 
+  private KeyspaceSwap newSwap(Tracking tracking) {
+    Dataset dataset = core.dataset();
+    return new KeyspaceSwap(
+        dataset,
+        dataset.dispatching.serving(),
+        storage.store().stream(),
+        storage.snapshots(),
+        core.scripts(),
+        tracking);
+  }
+
+  private SkipAhead newSkipAhead() {
+    return new SkipAhead(
+        new SkipObstacles(
+            core.config(), storage, core.dataset().keyspace, core.condition(), core.clients()),
+        position.skipping(),
+        queue.meter(),
+        datasets,
+        linkSettings,
+        masterSide.replication().counters(),
+        executor,
+        new SecondDatasetRoom(SystemMemory.CURRENT::availableBytes));
+  }
+
   /**
    * Creates the master link's callbacks, including the two ways to replace the dataset: full sync
    * and rollback.
    */
   private LinkFollower newFollower(
-      LostMaster lostMaster, MasterCheck masterCheck, PluginCommands plugins, Listeners listeners) {
+      LostMaster lostMaster, MasterCheck masterCheck, PluginCommands plugins) {
     Config config = core.config();
     Dataset dataset = core.dataset();
     CurrentAof aof = storage.store().log();
     Snapshots snapshots = storage.snapshots();
     ReplicaLinks replication = masterSide.replication();
-    KeyspaceSwap datasets =
-        new KeyspaceSwap(
-            dataset,
-            dataset.dispatching.serving(),
-            storage.store().stream(),
-            snapshots,
-            core.scripts(),
-            listeners.tracking());
+
     LiveDataset liveDataset =
         new LiveDataset(
             link,
@@ -242,7 +272,7 @@ public final class Following implements AutoCloseable {
             position,
             datasets,
             storage.lifeCycle(),
-            () -> snapshots.isRunning() || delay.isStillReadingLog(),
+            () -> snapshots.isRunning() || delay.isStillReadingLog() || skipAhead.isUsingLog(),
             replication,
             dataset.clock);
     DatasetSwitch datasetSwitch = new DatasetSwitch(executor, liveDataset, aof);
@@ -321,6 +351,9 @@ public final class Following implements AutoCloseable {
             ? ApplyLimit.NONE
             : ApplyLimitFile.read(core.config().persistence.logDirectory());
     limitFile.restore(saved);
+    if (isReplica && isSyncLess(log)) {
+      role.loadedWithoutOlderKeys();
+    }
     ageWatch.start(isReplica && log != null);
     partialBase.restore();
     if (isReplica && log != null && DelayAtStart.isEnabled(core.config())) {
@@ -346,6 +379,14 @@ public final class Following implements AutoCloseable {
       // made on it are not in its replication stream, so it needs a new replication history.
       ownership.becomeMaster();
     }
+  }
+
+  private boolean isSyncLess(@Nullable SegmentedLog log) throws IOException {
+    if (log != null && log.bases().isEmpty()) {
+      return false;
+    }
+    Path loaded = log == null ? core.config().persistence.rdbFile() : log.bases().getFirst().path();
+    return RdbAux.of(loaded, core.config()).containsKey(RdbHeader.ReplicationPoint.SYNC_LESS);
   }
 
   /** The replication commands, for both masters and replicas. */
@@ -398,6 +439,7 @@ public final class Following implements AutoCloseable {
   public Periodic statusJob() {
     return nowMillis -> {
       ageWatch.tick(nowMillis);
+      skipAhead.tick();
       obstacles.tick(nowMillis);
       historyFetch.tick(nowMillis);
     };
@@ -408,7 +450,7 @@ public final class Following implements AutoCloseable {
    * FAILOVER, and updates the replica's state files.
    */
   public void endOfRound() {
-    link.acknowledgeDurable(storage.durability());
+    link.acknowledgeDurable(Math.min(storage.durability().durableOffset(), queue.reportedOffset()));
     failover.endOfRound();
     ageWatch.update();
     stuckFile.writeIfDue();
@@ -430,6 +472,7 @@ public final class Following implements AutoCloseable {
   /** Closes the master link at shutdown. Must not be called on the executor thread. */
   public void stop() throws InterruptedException {
     role.stop(executor);
+    skipAhead.stop();
     executor.run(historyFetch::cancel);
     executor.run(ageWatch::stop);
   }

@@ -18,6 +18,8 @@ import dev.millrace.engine.following.sync.MasterVetting;
 import dev.millrace.engine.following.sync.Rejoin;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Runs on: the master link thread.
  */
 final class LinkFollower implements MasterLink.Follower, BaseResumer {
+  private static final long REPLAY_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
   private final ReplicationSettings settings;
   private final StreamOwnership stream;
   private final CurrentLink link;
@@ -36,6 +40,9 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   private final Rejoin rejoin;
   private final MasterVetting vetting;
   private final ExecutorCalls executor;
+
+  // Called on the executor thread.
+  private BiConsumer<MasterLink, StreamPace.Master> streamBegins = (_, _) -> {};
 
   // Set and called on the executor thread.
   private Consumer<Boolean> failoverAnswered = accepted -> {};
@@ -61,6 +68,11 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
     this.executor = executor;
   }
 
+  /** Sets what runs when the stream of the current link's new connection begins. */
+  void onStream(BiConsumer<MasterLink, StreamPace.Master> listener) {
+    streamBegins = listener;
+  }
+
   /** Sets the callback for the reply to PSYNC FAILOVER. Executor thread only. */
   void onFailoverAnswer(Consumer<Boolean> answered) {
     failoverAnswered = answered;
@@ -68,11 +80,14 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
 
   @Override
   public MasterLink.Position position(MasterLink from) throws InterruptedException {
+    // The rules on lost data, and a rollback, need the dataset of the offset that is sent.
+    while (executor.call(() -> isReplayingSkipped(from))) {
+      executor.environment().sleep(REPLAY_POLL_NANOS);
+    }
     return executor.call(() -> {
       // Change nothing for a link that is no longer current. Its thread can still call this method
       // after a promotion, or after a new link has started.
       if (link.is(from)) {
-        queue.applyAll();
         position.reconfigureDelay();
         queue.restart();
       }
@@ -80,6 +95,14 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
           ? stream.failoverPosition()
           : stream.psyncPosition(settings.replSyncLess.value());
     });
+  }
+
+  private boolean isReplayingSkipped(MasterLink from) {
+    if (!link.is(from)) {
+      return false;
+    }
+    queue.applyAll();
+    return position.skipping().state().isBehind();
   }
 
   @Override
@@ -174,6 +197,12 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
     StreamPace.Master millrace =
         from.isSynchronous() ? StreamPace.Master.LEADER : StreamPace.Master.MILLRACE;
     StreamPace.Master master = vetting.isMillrace(from) ? millrace : StreamPace.Master.STOCK;
-    return executor.call(() -> queue.open(from, master, offset));
+    return executor.call(() -> {
+      MasterLink.StreamSink sink = queue.open(from, master, offset);
+      if (link.is(from)) {
+        streamBegins.accept(from, master);
+      }
+      return sink;
+    });
   }
 }

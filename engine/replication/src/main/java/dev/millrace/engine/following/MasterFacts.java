@@ -80,6 +80,7 @@ final class MasterFacts {
       out.field("master_link_compression", "zstd");
     }
     rollback.write(out);
+    queue.writeSkipping(out);
     String stuckReason = condition.stuckReason();
     if (stuckReason != null) {
       out.field("repl_stuck", 1);
@@ -88,9 +89,8 @@ final class MasterFacts {
     // Report priority 0 if this replica must not be promoted. Both Millrace and Redis Sentinels
     // skip replicas with that priority.
     boolean isFit =
-        !role.isDelayed()
-            && PromotionRule.consents(
-                role.facts(), PromotionRequest.ofAnyAge(Mechanism.SENTINEL, Kind.AUTOMATIC));
+        PromotionRule.consents(
+            role.facts(), PromotionRequest.ofAnyAge(Mechanism.SENTINEL, Kind.AUTOMATIC));
     out.field("slave_priority", isFit ? settings.replicaPriority.value() : 0);
     out.field("slave_read_only", settings.replicaReadOnly.value() ? 1 : 0);
     out.field("replica_announced", settings.replicaAnnounced.value() && !role.isHidden() ? 1 : 0);
@@ -116,7 +116,7 @@ final class MasterFacts {
     out.field("master_last_io_seconds_ago", link.silentSeconds());
     out.field("master_sync_in_progress", syncing ? 1 : 0);
     out.field("slave_read_repl_offset", stream.offset() + queue.waitingBytes());
-    out.field("slave_repl_offset", stream.offset());
+    out.field("slave_repl_offset", queue.reportedOffset());
     if (syncing) {
       out.field("master_sync_total_bytes", Math.max(0, link.rdbBytes()));
       out.field("master_sync_read_bytes", link.rdbBytesRead());

@@ -83,11 +83,16 @@ final class ReplicaRole implements Role {
   /**
    * Called when startup finds an AOF. If this replica has {@code repl-sync-less} on, marks its
    * dataset as incomplete. That option lets a replica skip the master's existing keys, and the AOF
-   * does not record whether it did.
+   * of 0.9.0 does not record whether it did.
    */
   void recovered() {
     boolean skipsSync = settings.replSyncLess.value() && !master().equals(ReplicaOf.NO_ONE);
     condition.replaced(skipsSync ? Origin.NO_KEYS : Origin.ALL_KEYS);
+  }
+
+  /** Called when the loaded file says that its dataset began with {@code repl-sync-less}. */
+  void loadedWithoutOlderKeys() {
+    condition.replaced(Origin.NO_KEYS);
   }
 
   /** Shows the configured role from now on, although {@link #follow} must wait for the dataset. */
@@ -137,9 +142,7 @@ final class ReplicaRole implements Role {
     if (link.get() == null) {
       return;
     }
-    // Promotion discards unapplied commands, so a delayed replica must first catch up or reach its
-    // apply limit.
-    position.requireEndReached();
+
     endLink();
     position.endDelay();
 
@@ -147,6 +150,22 @@ final class ReplicaRole implements Role {
     stream.becomeMaster();
     listeners.roleChanged().run();
     LOG.info("MASTER MODE enabled at offset {}: {}", stream.end(), stream.history());
+  }
+
+  @Override
+  public void requireEndReached() {
+    position.requireEndReached();
+  }
+
+  @Override
+  public boolean isBehindAof() {
+    return position.skipping().state().isBehind();
+  }
+
+  @Override
+  public void afterApplyingAof(Runnable then) {
+    position.skipping().cancel("this replica is about to be promoted");
+    position.skipping().whenApplied(then);
   }
 
   @Override
@@ -196,7 +215,7 @@ final class ReplicaRole implements Role {
   }
 
   /** True from the setting of a delay until the writes that it held back have been applied. */
-  boolean isDelayed() {
+  private boolean isDelayed() {
     return settings.replApplyDelay.value() > 0 || position.isDelayed();
   }
 
@@ -218,10 +237,10 @@ final class ReplicaRole implements Role {
   }
 
   private Content content() {
-    if (!isComplete()) {
+    if (!isComplete() || !position.isEndReached()) {
       return Content.INCOMPLETE;
     }
-    return stream.lacksSkippedData() || condition.lacksKeys()
+    return stream.lacksSkippedData() || condition.lacksKeys() || isDelayed()
         ? Content.SKIPPED_DATA
         : Content.COMPLETE;
   }

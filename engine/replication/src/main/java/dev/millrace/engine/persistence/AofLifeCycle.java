@@ -284,6 +284,16 @@ public final class AofLifeCycle implements AofDurability, ReplyOrder.Aof {
     return changeFailure.isEmpty() && journal != null ? journal.failure() : changeFailure;
   }
 
+  /** Whether a restart would load the AOF, which is being written and needs no repair. */
+  public boolean isSound() {
+    return isReadAtStart() && !isFailing() && !isLost();
+  }
+
+  /** Whether the AOF has failed for good, is being replaced, or lacks a file that a start needs. */
+  public boolean isLost() {
+    return state != LogState.RUNNING || hasFailed() || aof.require().checks().needsRepair();
+  }
+
   /** Whether the AOF cannot be written. */
   public boolean isFailing() {
     return settled == LogState.FAILED || aof.state().isFailing();

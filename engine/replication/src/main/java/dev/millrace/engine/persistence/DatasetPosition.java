@@ -33,6 +33,7 @@ public final class DatasetPosition {
   private final ReplicaCondition condition;
   private ReplicationHistory history;
   private @Nullable Applied delayed;
+  private SkipState skipState = SkipState.NONE;
 
   /** Starts at the end of {@code stream}, with a new replication ID. */
   public DatasetPosition(
@@ -55,6 +56,26 @@ public final class DatasetPosition {
   /** The replication offset of the dataset. */
   public long offset() {
     return delayed == null ? stream.offset() : delayed.appliedOffset();
+  }
+
+  /**
+   * The offset that a replica acknowledges and shows. A delayed replica goes by what it has
+   * received, and any other by what it has applied.
+   */
+  public long reportedOffset() {
+    return skipState.isBehind() ? offset() : stream.offset();
+  }
+
+  public SkipState skipState() {
+    return skipState;
+  }
+
+  public void skipState(SkipState next) {
+    skipState = next;
+  }
+
+  boolean lacksOlderKeys() {
+    return condition.lacksKeys();
   }
 
   /** An offset from which the dataset has not changed up to {@link #offset}. */
@@ -101,7 +122,7 @@ public final class DatasetPosition {
    * start at the snapshot's offset.
    */
   public boolean mayTakeBase() {
-    return mayBeSaved() && (delayed == null || delayed.isAtSegmentEnd());
+    return mayBeSaved() && !skipState.awaitsBase() && (delayed == null || delayed.isAtSegmentEnd());
   }
 
   /**

@@ -50,11 +50,13 @@ public final class PreviousLog {
     moving = stem.resolveSibling(stem.getFileName() + ".moving");
   }
 
+  /** Goes by the kernel's list, because a bind mount may have the device of its parent. */
   private static boolean isMountPoint(Path directory) {
     try {
-      return !Files.getAttribute(directory, "unix:dev")
-          .equals(Files.getAttribute(directory.resolveSibling(""), "unix:dev"));
-    } catch (IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
+      String listed = directory.toRealPath().toString().replace(" ", "\\040");
+      return Files.readAllLines(Path.of("/proc/self/mountinfo")).stream()
+          .anyMatch(line -> line.split(" ", -1)[4].equals(listed));
+    } catch (IOException | UnsupportedOperationException unknown) {
       return false;
     }
   }
@@ -81,6 +83,16 @@ public final class PreviousLog {
     }
     FileSegmentStore.syncDirectory(renamed.resolveSibling(""));
     return renamed;
+  }
+
+  /** Renames the AOF that a stock server has written in the directory. */
+  void renameStock() throws IOException {
+    Path renamed = renamedPath(OldLogs.REDIS_SUFFIX);
+    moveOut(renamed);
+    LOG.warn(
+        "{} contained a redis-server AOF, which was renamed to {} and can be deleted",
+        directory,
+        renamed);
   }
 
   /** Renames it for good, if the new AOF has a base. */

@@ -71,6 +71,9 @@ final class RdbHeaders {
     if (!keyspace.shardState().sentKeys().isEmpty()) {
       auxFields.put(RdbHeader.SENT_KEYS, keyspace.shardState().sentKeys());
     }
+    if (position.lacksOlderKeys()) {
+      auxFields.put(RdbHeader.ReplicationPoint.SYNC_LESS, "1");
+    }
     if (point != null) {
       auxFields.putAll(RdbHistory.auxFields(position.history()));
       if (!isBase && position.writesEnd() < position.offset()) {

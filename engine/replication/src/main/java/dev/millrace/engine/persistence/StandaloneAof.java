@@ -49,12 +49,12 @@ final class StandaloneAof implements SingleBaseLog.Opener {
   private SegmentedLog openLocked() throws IOException {
     String name = config.persistence.appendfilename.value();
     if (RedisLog.isIn(directory, name)) {
-      OldLogs.renameExisting(environment, directory, name);
+      new PreviousLog(environment, directory, name).renameStock();
     }
     try {
       return AofSettings.open(environment, config, directory);
     } catch (AnnotatedLogException e) {
-      OldLogs.renameExisting(environment, directory, name);
+      new PreviousLog(environment, directory, name).renameStock();
       return AofSettings.open(environment, config, directory);
     }
   }

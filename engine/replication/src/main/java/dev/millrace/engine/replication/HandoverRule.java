@@ -36,7 +36,7 @@ record HandoverRule(ToLongFunction<Replica> lagMillis, LongSupplier limitSeconds
   void require(List<Replica> candidates, Kind kind) {
     String refusal = null;
     for (Replica replica : candidates) {
-      if (replica.isCopy()) {
+      if (replica.isOnlineServer()) {
         PromotionRefusal found = refusal(replica, kind);
         if (found == null) {
           return;
@@ -61,7 +61,7 @@ record HandoverRule(ToLongFunction<Replica> lagMillis, LongSupplier limitSeconds
     long limit = limitSeconds.getAsLong();
     return PromotionRule.refusal(
         new ReplicaFacts(
-            Content.COMPLETE,
+            replica.lacksData() ? Content.SKIPPED_DATA : Content.COMPLETE,
             lag,
             0,
             lag,

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MillraceCommand implements CommandGroup {
   private static final int DEFAULT_RESYNC_COUNT = 10;
-  private static final int FIELDS = 13;
+  private static final int FIELDS = 14;
   private static final CommandError NO_VOTERS =
       new CommandError("ERR consensus-voters is not set: consensus is disabled on this server");
   private static final CommandError BAD_COUNT =
@@ -278,6 +278,8 @@ public final class MillraceCommand implements CommandGroup {
     reply.bulk(state(entry));
     reply.bulk("reason");
     reply.bulk(decision.explanation());
+    reply.bulk("skipped-bytes");
+    reply.integer(entry.skippedBytes());
   }
 
   private static void range(ReplyWriter reply, @Nullable OffsetRange range) {

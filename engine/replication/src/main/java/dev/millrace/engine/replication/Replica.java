@@ -456,7 +456,12 @@ public final class Replica {
 
   /** Whether it counts as a copy of a write: only if a failover could promote it. */
   boolean isCopy() {
-    return isOnlineServer() && !has(Capability.DELAYED) && request != Request.STREAM_ONLY;
+    return isOnlineServer() && !lacksData();
+  }
+
+  /** Whether its dataset lacks writes on purpose, by a delay or {@code repl-sync-less}. */
+  boolean lacksData() {
+    return has(Capability.DELAYED) || request == Request.STREAM_ONLY;
   }
 
   /**

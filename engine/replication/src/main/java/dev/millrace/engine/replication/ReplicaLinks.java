@@ -149,6 +149,15 @@ public final class ReplicaLinks implements Periodic {
     position.history(value);
   }
 
+  /** See {@link DatasetPosition#reportedOffset}. */
+  public long reportedOffset() {
+    return position.reportedOffset();
+  }
+
+  Clients clients() {
+    return clients;
+  }
+
   /** The replication offset now. */
   public long offset() {
     return stream.offset();

@@ -12,11 +12,14 @@ import static dev.millrace.engine.command.CommandFlag.NO_MULTI;
 import static dev.millrace.engine.command.CommandFlag.STALE;
 
 import dev.millrace.aof.resync.BasePart;
+import dev.millrace.aof.transfer.BaseOffer;
 import dev.millrace.aof.transfer.SegmentProtocol;
 import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.admin.clients.Waiting;
 import dev.millrace.engine.client.ErrorTexts;
 import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Call;
+import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
@@ -55,6 +58,9 @@ public final class ReplicationCommands implements CommandGroup {
   private static final byte[] OTHER_REPLICAS = ascii(ReplicaList.OPTION);
   private static final byte[] SEGMENT_BEFORE = ascii(SegmentProtocol.DESCRIBE);
   private static final byte[] SEGMENT = ascii(SegmentProtocol.SEND);
+  private static final byte[] BASE_AFTER = ascii(BaseOffer.DESCRIBE);
+  private static final byte[] BASE = ascii(BaseOffer.SEND);
+  private static final byte[] SKIPPED = ascii("skipped");
   private static final byte[] GETACK = ascii("getack");
   private static final byte[] SET_RDB_CLIENT_ID = ascii("set-rdb-client-id");
   private static final byte[] VERSION = ascii("version");
@@ -196,6 +202,10 @@ public final class ReplicationCommands implements CommandGroup {
       replication.segmentRequests().send(call, ReplicationId.tryParse(call.text(1)), firstByte - 1);
       return;
     }
+    if (call.argc() > 3 && call.is(3, BASE)) {
+      replication.segmentRequests().sendBase(call, firstByte - 1);
+      return;
+    }
     replication.resyncs().psync(call.client(), call.text(1), firstByte, call.serverMillis());
   }
 
@@ -220,6 +230,10 @@ public final class ReplicationCommands implements CommandGroup {
           "ERR PSYNC FAILOVER can't be sent to a replica that cannot accept writes: " + reason);
     }
     // The master may have chosen this replica by itself, and would lose that data in its full sync.
+    if (role.isHidden() || role.isBehindAof()) {
+      throw new CommandError(
+          "ERR PSYNC FAILOVER can't be sent to a replica that has not applied all writes.");
+    }
     if (role.facts().content() == ReplicaFacts.Content.SKIPPED_DATA) {
       throw new CommandError(
           "ERR PSYNC FAILOVER can't be sent to a replica that has skipped unsupported types or its"
@@ -260,9 +274,34 @@ public final class ReplicationCommands implements CommandGroup {
       otherReplicas.run(call);
     } else if (call.argc() == 3 && call.is(1, SEGMENT_BEFORE)) {
       replication.segmentRequests().describe(call, call.longArgument(2));
+    } else if (call.argc() == 3 && call.is(1, BASE_AFTER)) {
+      boolean hasAllData = role.facts().content() == ReplicaFacts.Content.COMPLETE;
+      replication
+          .segmentRequests()
+          .describeBase(call, hasAllData ? call.longArgument(2) : Long.MAX_VALUE);
     } else {
       configureLink(call);
     }
+  }
+
+  private void acknowledged(Replica replica, Call call, int at) {
+    replica.queuedMillis(ackOption(call, at, QUEUED, 0));
+    replica.writable(ackOption(call, at, WRITABLE, 1) != 0);
+    ResyncAudit.Entry resync = replica.resync();
+    if (resync != null) {
+      resync.skippedBytes(ackOption(call, at, SKIPPED, 0));
+    }
+    replication.acknowledged(
+        replica, call.longArgument(at + 1), ackOption(call, at, FACK, -1), call.serverMillis());
+  }
+
+  private static long ackOption(Call call, int at, byte[] name, long otherwise) {
+    for (int i = at + 2; i < call.argc(); i += 2) {
+      if (call.is(i, name)) {
+        return call.longArgument(i + 1);
+      }
+    }
+    return otherwise;
   }
 
   /** Handles the options of a replica's handshake, and its ACKs. */
@@ -302,13 +341,7 @@ public final class ReplicationCommands implements CommandGroup {
         replica.request(Replica.Request.DATASET_ONLY, call.longArgument(i + 1) != 0);
       } else if (call.is(i, ACK)) {
         // Send no reply to an ACK: a streaming replica does not read replies.
-        boolean hasFack = i + 3 < call.argc() && call.is(i + 2, FACK);
-        long durable = hasFack ? call.longArgument(i + 3) : -1;
-        boolean hasQueued = i + 5 < call.argc() && call.is(i + 4, QUEUED);
-        replica.queuedMillis(hasQueued ? call.longArgument(i + 5) : 0);
-        replica.writable(
-            !call.is(call.argc() - 2, WRITABLE) || call.longArgument(call.argc() - 1) != 0);
-        replication.acknowledged(replica, call.longArgument(i + 1), durable, call.serverMillis());
+        acknowledged(replica, call, i);
         return;
       } else if (call.is(i, RDB_FILTER_ONLY)) {
         replica.wantedPart(wantedPart(call.text(i + 1)));
@@ -342,14 +375,33 @@ public final class ReplicationCommands implements CommandGroup {
     return wanted;
   }
 
+  private void promote(Call call) {
+    Client client = call.client();
+    // The rest of a transaction may rely on the new role.
+    if (role.isBehindAof() && client.connection() != null && !client.isExecuting()) {
+      Waiting waiting = Waiting.begin(replication.clients(), call);
+      ReplicaOf former = role.master();
+      role.afterApplyingAof(() -> {
+        // A later REPLICAOF has the last word.
+        if (role.master().equals(former)) {
+          role.promote();
+        }
+        waiting.end(waiter -> waiter.reply().ok());
+      });
+      return;
+    }
+    role.requireEndReached();
+    role.promote();
+    call.reply().ok();
+  }
+
   private void replicaOf(Call call) {
     if (failover.isInProgress()) {
       throw new CommandError("ERR REPLICAOF not allowed while failing over.");
     }
     Role role = this.role;
     if (call.is(1, NO) && call.is(2, ONE)) {
-      role.promote();
-      call.reply().ok();
+      promote(call);
       return;
     }
     long port = call.longArgument(2, INVALID_PORT);
@@ -374,7 +426,7 @@ public final class ReplicationCommands implements CommandGroup {
       reply.bulk(role.master().host());
       reply.integer(role.master().port());
       reply.bulk(link.stateName());
-      reply.integer(link.isConnected() ? replication.offset() : -1);
+      reply.integer(link.isConnected() ? replication.reportedOffset() : -1);
       return;
     }
     reply.array(3);

@@ -133,7 +133,7 @@ final class ReplicationFacts implements ReplicationStatus {
 
   @Override
   public long offset() {
-    return replication.offset();
+    return replication.reportedOffset();
   }
 
   @Override

@@ -29,6 +29,7 @@ public final class ResyncAudit {
     private final long target;
     private long start;
     private long baseBytes;
+    private long skippedBytes;
     private @Nullable ResyncEnd end;
 
     private Entry(long millis, ResyncDecision decision, long startedNanos, long target) {
@@ -70,6 +71,15 @@ public final class ResyncAudit {
     /** Corrects the size of a base that was still growing in {@link #recordBase}. */
     void recordBaseBytes(long bytes) {
       baseBytes = bytes;
+    }
+
+    /** How much of the stream the replica has stored without executing it. */
+    public long skippedBytes() {
+      return skippedBytes;
+    }
+
+    void skippedBytes(long bytes) {
+      skippedBytes = bytes;
     }
   }
 

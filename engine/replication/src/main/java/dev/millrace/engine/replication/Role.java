@@ -52,6 +52,19 @@ public interface Role {
   void promote();
 
   /**
+   * Checks that a promotion would discard only what a delayed replica has been told to discard.
+   *
+   * @throws dev.millrace.engine.command.CommandError if other writes wait to be applied
+   */
+  void requireEndReached();
+
+  /** Whether a catch-up has stored writes in the AOF that the dataset does not have yet. */
+  boolean isBehindAof();
+
+  /** Runs a task between commands, once the dataset has those writes. */
+  void afterApplyingAof(Runnable then);
+
+  /**
    * Starts a new, unrelated replication history from this master's dataset, in a new AOF. Until the
    * new AOF is ready, writes wait and {@link #isComplete} is false.
    */

@@ -4,6 +4,8 @@ import dev.millrace.aof.SegmentExport;
 import dev.millrace.aof.SegmentOffer;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.format.TimeMark;
+import dev.millrace.aof.transfer.BaseExport;
+import dev.millrace.aof.transfer.BaseOffer;
 import dev.millrace.aof.transfer.SegmentProtocol;
 import dev.millrace.aof.transfer.SegmentTransfer;
 import dev.millrace.backlog.ReplicationHistory;
@@ -27,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers the requests of the {@link SegmentProtocol}. The client is blocked while a {@link
- * SegmentTransfer} has its socket, and never counts as a replica.
+ * Answers the requests of the {@link SegmentProtocol} and for a {@link BaseOffer}. The client is
+ * blocked while a {@link SegmentTransfer} has its socket, and never counts as a replica.
  *
  * <p>Owned by: executor thread.
  */
@@ -62,11 +64,7 @@ final class SegmentRequests {
   /** Sends that segment, if the history up to {@code end} is the one of this ID (law L5). */
   void send(Call call, @Nullable ReplicationId id, long end) {
     long timesUpTo = call.argc() > 4 ? call.longArgument(4) : end - 1;
-    Client client = call.client();
-    Connection connection = client.connection();
-    if (connection == null || client.isReplica() || client.reply().bytesPending() > 0) {
-      throw new CommandError("ERR SYNC and PSYNC are invalid with pending output");
-    }
+    Connection connection = idleConnection(call);
     SegmentedLog log = feeds.log().log();
     long sharedEnd = id == null ? -1 : history.get().validUpTo(id);
     SegmentExport export =
@@ -77,21 +75,51 @@ final class SegmentRequests {
       call.reply().simple(SegmentProtocol.NONE);
       return;
     }
+    Fetcher fetcher = newFetcher(call, connection, log);
+    long lastTime = Math.min(timesUpTo, sharedEnd);
+    start(
+        connection,
+        new SegmentTransfer(fetcher, log, export, lastTime, feeds.threads(), feeds.counters()));
+  }
+
+  /** Replies with the newest base, if that is after {@code offset}. */
+  void describeBase(Call call, long offset) {
+    SegmentedLog log = feeds.log().log();
+    BaseOffer offer = log == null ? null : BaseExport.offerAfter(log, offset);
+    call.reply().simple(offer == null ? SegmentProtocol.NONE : offer.text());
+  }
+
+  /** Sends the base at this offset. */
+  void sendBase(Call call, long offset) {
+    Connection connection = idleConnection(call);
+    SegmentedLog log = feeds.log().log();
+    BaseExport export =
+        log == null || feeds.log().state().isTerminal() ? null : BaseExport.open(log, offset);
+    if (log == null || export == null) {
+      call.reply().simple(SegmentProtocol.NONE);
+      return;
+    }
+    Fetcher fetcher = newFetcher(call, connection, log);
+    start(connection, new SegmentTransfer(fetcher, log, export, feeds.threads(), feeds.counters()));
+  }
+
+  private static Connection idleConnection(Call call) {
+    Client client = call.client();
+    Connection connection = client.connection();
+    if (connection == null || client.isReplica() || client.reply().bytesPending() > 0) {
+      throw new CommandError("ERR SYNC and PSYNC are invalid with pending output");
+    }
+    return connection;
+  }
+
+  private Fetcher newFetcher(Call call, Connection connection, SegmentedLog log) {
     Waiting waiting = Waiting.begin(clients, call);
+    return new Fetcher(
+        connection, log, failure -> executor.execute(() -> ended(connection, waiting, failure)));
+  }
+
+  private void start(Connection connection, SegmentTransfer transfer) {
     receiving.add(connection);
-    Fetcher fetcher =
-        new Fetcher(
-            connection,
-            log,
-            failure -> executor.execute(() -> ended(connection, waiting, failure)));
-    SegmentTransfer transfer =
-        new SegmentTransfer(
-            fetcher,
-            log,
-            export,
-            Math.min(timesUpTo, sharedEnd),
-            feeds.threads(),
-            feeds.counters());
     var _ = connection.takeSocket().whenComplete((taken, _) -> transfer.start(taken));
   }
 
@@ -129,7 +157,7 @@ final class SegmentRequests {
       waiting.end(client -> client.reply().ok());
     } else if (!waiting.isOver()) {
       if (connection.isOpen() && !connection.isClosing()) {
-        LOG.warn("Cannot send an older segment to {}: {}", connection.remoteAddress(), failure);
+        LOG.warn("Cannot send a file of the AOF to {}: {}", connection.remoteAddress(), failure);
       }
       connection.close();
     }

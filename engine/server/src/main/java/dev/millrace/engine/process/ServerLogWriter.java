@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -37,7 +36,7 @@ final class ServerLogWriter extends UnsynchronizedAppenderBase<ILoggingEvent> {
   private final Duration patience;
   private final ServerLogLayout layout = new ServerLogLayout();
   private final AtomicLong dropped = new AtomicLong();
-  private final ExecutorService writer =
+  private final ThreadPoolExecutor writer =
       new ThreadPoolExecutor(
           1,
           1,
@@ -51,6 +50,8 @@ final class ServerLogWriter extends UnsynchronizedAppenderBase<ILoggingEvent> {
   ServerLogWriter(Destination destination, Duration patience) {
     this.destination = destination;
     this.patience = patience;
+    // A thread inherits the priority of the one that starts it.
+    writer.prestartCoreThread();
   }
 
   @Override

@@ -1,6 +1,5 @@
 package dev.millrace.engine.process;
 
-import dev.millrace.backlog.Environment;
 import dev.millrace.engine.admin.Lifecycle;
 import dev.millrace.engine.config.ServerSettings;
 import dev.millrace.engine.config.ShutdownMode;
@@ -27,7 +26,6 @@ public final class StopSignals {
     void run() throws InterruptedException;
   }
 
-  private final Environment environment;
   private final ServerSettings settings;
   private final Failover failover;
   private final Lifecycle lifecycle;
@@ -45,13 +43,11 @@ public final class StopSignals {
    *     server then knows to wait for the locks.
    */
   public StopSignals(
-      Environment environment,
       ServerSettings settings,
       Lifecycle lifecycle,
       Consumer<Runnable> executor,
       Consumer<Boolean> setShuttingDown,
       Failover failover) {
-    this.environment = environment;
     this.failover = failover;
     this.settings = settings;
     this.lifecycle = lifecycle;

@@ -218,7 +218,6 @@ public final class Server {
   /** The SIGTERM and SIGINT handlers of this server. */
   StopSignals stopSignals() {
     return new StopSignals(
-        core.environment(),
         core.config().server,
         lifecycle,
         this::submitSignal,

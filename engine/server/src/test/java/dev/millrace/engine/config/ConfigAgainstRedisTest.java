@@ -66,6 +66,7 @@ class ConfigAgainstRedisTest {
           "repl-rdb-channel",
           "repl-apply-delay",
           "repl-apply-until",
+          "repl-skip-replay",
           "repl-sync-less",
           "repl-stock-replicas-promotable",
           "replica-max-staleness",

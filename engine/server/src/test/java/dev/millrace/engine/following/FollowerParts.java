@@ -25,6 +25,7 @@ import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.MasterLinkSettings;
 import dev.millrace.engine.following.queue.MasterStreamQueue;
 import dev.millrace.engine.following.queue.ReplicaPosition;
+import dev.millrace.engine.following.queue.Skipping;
 import dev.millrace.engine.following.queue.StreamPace;
 import dev.millrace.engine.following.queue.StreamPipes;
 import dev.millrace.engine.following.stream.FailedCommands;
@@ -141,7 +142,9 @@ public final class FollowerParts implements AutoCloseable {
                 () -> nowMillis),
             () -> nowMillis,
             millis -> millis);
-    position = new ReplicaPosition(condition, delay);
+    position =
+        new ReplicaPosition(
+            condition, delay, new Skipping(store, applier, delay, condition, () -> false));
     queue =
         new MasterStreamQueue(
             link, applier, position, stream, clients, pipes, requests, () -> false, new Unpaced());

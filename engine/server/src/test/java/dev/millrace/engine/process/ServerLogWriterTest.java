@@ -6,13 +6,15 @@ import static org.awaitility.Awaitility.await;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(30)
 class ServerLogWriterTest {
-  private final StringBuffer written = new StringBuffer();
+  private final List<String> written = new CopyOnWriteArrayList<>();
 
   private static void log(ServerLogWriter writer, String message) {
     LoggingEvent event = new LoggingEvent();
@@ -24,9 +26,9 @@ class ServerLogWriterTest {
 
   @Test
   void aLineShouldBeWrittenBeforeItsCallerGoesOn() {
-    ServerLogWriter writer = new ServerLogWriter(written::append, Duration.ofMinutes(1));
+    ServerLogWriter writer = new ServerLogWriter(written::add, Duration.ofMinutes(1));
     log(writer, "exiting");
-    assertThat(written).endsWith(" * exiting\n");
+    assertThat(written.getLast()).endsWith(" * exiting\n");
     writer.stop();
   }
 
@@ -37,7 +39,7 @@ class ServerLogWriterTest {
         new ServerLogWriter(
             text -> {
               lines.acquireUninterruptibly();
-              written.append(text);
+              written.add(text);
             },
             Duration.ofMillis(100));
     log(writer, "first");
@@ -48,8 +50,9 @@ class ServerLogWriterTest {
     }
 
     lines.release(Integer.MAX_VALUE);
-    await().untilAsserted(() -> assertThat(written).endsWith("line " + last + "\n"));
-    assertThat(written).contains("first\n", "Dropped 7 lines");
+    await()
+        .untilAsserted(() -> assertThat(written).last().asString().endsWith("line " + last + "\n"));
+    assertThat(String.join("", written)).contains("first\n", "Dropped 7 lines");
     writer.stop();
   }
 }

@@ -122,7 +122,7 @@ public final class AgeWatch implements Periodic, AutoCloseable {
       catchUp.masterUnset();
       return;
     }
-    long received = storage.store().stream().offset();
+    long received = storage.store().position().reportedOffset();
     long applied = storage.store().position().offset();
     age.updatePosition(storage.store().position().history(), received, applied);
     catchUp.update(received, applied);

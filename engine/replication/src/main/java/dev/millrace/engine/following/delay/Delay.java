@@ -118,6 +118,31 @@ public final class Delay implements AutoCloseable {
     begin(-1, offset, database, arrivals, saved);
   }
 
+  /** Begins to apply, from the AOF, what was appended after {@code offset} but not executed. */
+  public void replayFrom(long offset, int database) {
+    begin(
+        stream.databaseAtEnd(),
+        offset,
+        database,
+        ArrivalTimes.of(List.of(), stream.offset(), clock.getAsLong()),
+        ApplyLimit.NONE);
+  }
+
+  /** Whether a delay is configured. */
+  public boolean isWanted() {
+    return DelayAtStart.isEnabled(config);
+  }
+
+  /** Whether applying has stopped at an error. */
+  public boolean hasFailed() {
+    return delayedApply != null && delayedApply.hasFailed();
+  }
+
+  /** Whether {@link #requireEndReached} passes. */
+  public boolean isEndReached() {
+    return delayedApply == null || delayedApply.isEndReached();
+  }
+
   /**
    * Turns delayed replication on or off to match {@code repl-apply-delay}. Called when a master
    * link starts.
@@ -145,7 +170,7 @@ public final class Delay implements AutoCloseable {
 
   /** Whether {@link #reconfigure} would change anything. */
   public boolean needsReconfigure(boolean mayBegin) {
-    boolean wanted = DelayAtStart.isEnabled(config);
+    boolean wanted = isWanted();
     return delayedApply == null ? wanted && mayBegin : !wanted && delayedApply.isCaughtUp();
   }
 

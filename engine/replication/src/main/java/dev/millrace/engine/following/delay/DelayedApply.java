@@ -137,7 +137,7 @@ public final class DelayedApply implements ApplyControl, DatasetPosition.Applied
    * @throws CommandError if the replica still has commands to apply
    */
   void requireEndReached() {
-    if (!isCaughtUp() && !isAtLimit() && failure == null) {
+    if (!isEndReached()) {
       throw new CommandError(
           "ERR the dataset is at offset "
               + appliedOffset()
@@ -146,6 +146,14 @@ public final class DelayedApply implements ApplyControl, DatasetPosition.Applied
               + ": first run MILLRACE APPLY CATCHUP, or MILLRACE APPLY UNTIL to set"
               + " where to stop");
     }
+  }
+
+  boolean isEndReached() {
+    return isCaughtUp() || isAtLimit() || hasFailed();
+  }
+
+  boolean hasFailed() {
+    return failure != null;
   }
 
   /** The state name for INFO. */

@@ -36,9 +36,6 @@ final class SegmentFetcher {
   private static final int NICE = 10;
   private static final int BUFFER_BYTES = 256 << 10;
 
-  /** A connection that is being opened cannot be cancelled, and the next fetcher waits for it. */
-  private static final int CONNECT_SECONDS = 5;
-
   /**
    * Why a fetcher has ended.
    *
@@ -144,7 +141,7 @@ final class SegmentFetcher {
   private void run() {
     Outcome result = new Outcome(FetchState.FAILING, "an internal error");
     try (target;
-        MasterConnection conn = connect()) {
+        MasterConnection conn = MasterConnection.forFetching(master, settings, counters)) {
       connection = conn;
       requireNotCancelled();
       conn.authenticate(settings.user(), settings.password());
@@ -154,16 +151,6 @@ final class SegmentFetcher {
     } finally {
       outcome = result;
     }
-  }
-
-  private MasterConnection connect() throws IOException {
-    return new MasterConnection(
-        settings.machine(),
-        master,
-        settings.sourceAddress(),
-        () -> connection == null ? CONNECT_SECONDS : settings.timeoutSeconds(),
-        settings.layer(),
-        counters);
   }
 
   private Outcome fetchAll(MasterConnection conn) throws IOException {

@@ -42,6 +42,11 @@ public final class Acknowledgements {
     progress.queued(nanos);
   }
 
+  /** Records how much of this connection's stream was stored without being executed. */
+  public void skipped(long bytes) {
+    progress.skipped(bytes);
+  }
+
   /** Records whether this replica could accept writes as a master. */
   public void writable(boolean isWritable) {
     if (progress.writable(isWritable)) {

@@ -1,7 +1,6 @@
 package dev.millrace.engine.following.link;
 
 import dev.millrace.engine.core.ReplicaCondition;
-import dev.millrace.engine.persistence.AofDurability;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,10 +50,10 @@ public final class CurrentLink {
    * Passes the AOF's fsynced offset to the master link, for the next REPLCONF ACK. That ACK is sent
    * at once if the master is waiting for this fsync.
    */
-  public void acknowledgeDurable(AofDurability log) {
+  public void acknowledgeDurable(long offset) {
     MasterLink open = link;
     if (open != null) {
-      open.acks().durable(log.durableOffset());
+      open.acks().durable(offset);
     }
   }
 

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  * {@link #send}.
  */
 public final class MasterConnection implements MasterHandshake.Requests, AutoCloseable {
+  private static final int FETCH_CONNECT_SECONDS = 5;
+
   private static final int BUFFER_BYTES = 64 << 10;
   private static final ReplyLimits LIMITS = ReplyLimits.SMALL.withLineBytes(1024);
   private static final int INFO_BYTES_MAX = 1 << 20;
@@ -95,6 +98,23 @@ public final class MasterConnection implements MasterHandshake.Requests, AutoClo
         settings::timeoutSeconds,
         settings.layer(),
         counters);
+  }
+
+  /** Connects to fetch files. It soon gives up, because nothing can cancel it until it returns. */
+  public static MasterConnection forFetching(
+      ReplicaOf master, MasterLinkSettings settings, ReplicationCounters counters)
+      throws IOException {
+    AtomicBoolean isOpen = new AtomicBoolean();
+    MasterConnection connection =
+        new MasterConnection(
+            settings.machine(),
+            master,
+            settings.sourceAddress(),
+            () -> isOpen.get() ? settings.timeoutSeconds() : FETCH_CONNECT_SECONDS,
+            settings.layer(),
+            counters);
+    isOpen.set(true);
+    return connection;
   }
 
   /** The connection's addresses, stamped with the current time. */

@@ -25,6 +25,7 @@ public final class ReplicaProgress {
   private long awaited = NOT_AWAITED;
   private boolean ackRequested;
   private volatile boolean isWritable = true;
+  private volatile long skippedBytes;
 
   // The longest wait for the executor since the last ACK.
   private final AtomicLong queuedMillis = new AtomicLong();
@@ -70,6 +71,10 @@ public final class ReplicaProgress {
     return value != before;
   }
 
+  void skipped(long bytes) {
+    skippedBytes = bytes;
+  }
+
   /** Lets a leader that waits for each ACK tell a slow executor from a long round trip. */
   void queued(long nanos) {
     queuedMillis.accumulateAndGet(TimeUnit.NANOSECONDS.toMillis(nanos), Math::max);
@@ -92,6 +97,9 @@ public final class ReplicaProgress {
       if (queued > 0 && acksEveryFsync.getAsBoolean()) {
         words.addAll(List.of("QUEUED", Long.toString(queued)));
       }
+    }
+    if (skippedBytes > 0) {
+      words.addAll(List.of("SKIPPED", Long.toString(skippedBytes)));
     }
     if (!isWritable) {
       words.addAll(List.of("WRITABLE", "0"));

@@ -13,14 +13,20 @@ import dev.millrace.engine.following.delay.Delay;
 public final class ReplicaPosition {
   private final ReplicaCondition condition;
   private final Delay delay;
+  private final Skipping skipping;
 
-  public ReplicaPosition(ReplicaCondition condition, Delay delay) {
+  public ReplicaPosition(ReplicaCondition condition, Delay delay, Skipping skipping) {
+    this.skipping = skipping;
     this.condition = condition;
     this.delay = delay;
   }
 
   public ReplicaCondition condition() {
     return condition;
+  }
+
+  public Skipping skipping() {
+    return skipping;
   }
 
   Delay delay() {
@@ -37,7 +43,7 @@ public final class ReplicaPosition {
 
   /** Whether {@link #reconfigureDelay} would change anything. */
   boolean isDelayOutdated() {
-    return delay.needsReconfigure(!condition.isDiverged());
+    return !skipping.state().isBehind() && delay.needsReconfigure(!condition.isDiverged());
   }
 
   /**
@@ -47,7 +53,14 @@ public final class ReplicaPosition {
    * @throws CommandError if it still has commands to apply
    */
   public void requireEndReached() {
-    delay.requireEndReached();
+    if (!skipping.state().isBehind()) {
+      delay.requireEndReached();
+    }
+  }
+
+  /** Whether a promotion would discard no write, except those after an {@code ApplyLimit}. */
+  public boolean isEndReached() {
+    return !skipping.state().isBehind() && delay.isEndReached();
   }
 
   public boolean isDelayed() {
@@ -56,6 +69,7 @@ public final class ReplicaPosition {
 
   /** Turns delayed replication off. Commands that are still waiting will never be applied. */
   public void endDelay() {
+    skipping.cancel("the dataset is being promoted or replaced");
     if (!delay.isCaughtUp()) {
       condition.diverged();
     }

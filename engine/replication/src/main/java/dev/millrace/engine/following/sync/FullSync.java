@@ -4,7 +4,6 @@ import dev.millrace.aof.resync.BaseMismatchException;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.config.Config;
-import dev.millrace.engine.core.KeyLoadDelay;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
@@ -17,16 +16,14 @@ import dev.millrace.engine.recovery.RdbAux;
 import dev.millrace.engine.recovery.RdbHistory;
 import dev.millrace.engine.snapshot.KeyspaceLoader;
 import dev.millrace.engine.snapshot.RdbFormatException;
+import dev.millrace.engine.snapshot.RdbHeader;
 import dev.millrace.engine.snapshot.RdbReadAhead;
-import dev.millrace.engine.snapshot.RdbReader;
 import dev.millrace.engine.snapshot.RdbWithAux;
 import java.io.IOException;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.channels.WritableByteChannel;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -70,12 +67,9 @@ final class FullSync implements MasterLink.Copy {
   private final FullSyncStore log;
   private final DatasetSwitch datasetSwitch;
   private final LostMaster lostMaster;
-  private final List<byte[]> libraries = new ArrayList<>();
-  private @Nullable IncomingDataset incoming;
+  private @Nullable RdbLoad incoming;
   private Map<String, String> auxFields = Map.of();
   private boolean flushed;
-  // The access time of the keys being loaded. It is read once per chunk, not once per key.
-  private long chunkMillis;
 
   /**
    * Prepares to receive the dataset, without changing server state yet.
@@ -109,8 +103,12 @@ final class FullSync implements MasterLink.Copy {
   @Override
   public void receive(ReadableByteChannel sent) throws IOException, InterruptedException {
     SourceFacts facts = offer.stockFacts();
-    ReadableByteChannel rdb =
-        facts == null ? sent : new RdbWithAux(sent, facts.with(LaterType.MARK, "1").auxFields());
+    ReadableByteChannel rdb = sent;
+    if (facts != null) {
+      rdb = new RdbWithAux(sent, facts.with(LaterType.MARK, "1").auxFields());
+    } else if (link.isWithoutDataset()) {
+      rdb = new RdbWithAux(sent, Map.of(RdbHeader.ReplicationPoint.SYNC_LESS, "1"));
+    }
     try {
       boolean isSmall = offer.isSmall(config);
       if (!isSmall && !log.isResumed() && loadsAlongside(offer.bytes())) {
@@ -213,20 +211,15 @@ final class FullSync implements MasterLink.Copy {
    */
   private void load(ReadableByteChannel from, long bytes) throws IOException {
     long started = environment.nanoTime();
-    chunkMillis = environment.currentTimeMillis();
-    IncomingDataset into =
-        new IncomingDataset(environment, config, terms.policy(), () -> chunkMillis);
-    incoming = into;
-    KeyspaceLoader loader =
-        new KeyspaceLoader(into.keyspace, KeyspaceLoader.KEEP_EXPIRED)
-            .reservingFor(Math.max(0, bytes))
-            .onFunctionLibrary(libraries::add)
-            .afterEachKey(() -> KeyLoadDelay.pause(environment, config));
+    RdbLoad load = new RdbLoad(environment, config, terms.policy(), bytes);
+    incoming = load;
+    IncomingDataset into = load.dataset;
+    KeyspaceLoader loader = load.loader;
     if (offer.stockFacts() == null) {
       loader.ofStoredBase();
     }
     try {
-      read(from, into, loader);
+      load.read(from, new LoadMonitor(from, into), link::disconnect);
     } catch (RdbFormatException | RuntimeException e) {
       throw new UnloadableRdbException(String.valueOf(e.getMessage()), e);
     } catch (OutOfMemoryError e) {
@@ -241,35 +234,13 @@ final class FullSync implements MasterLink.Copy {
         (environment.nanoTime() - started) / 1_000_000);
   }
 
-  private void read(ReadableByteChannel from, IncomingDataset into, KeyspaceLoader loader)
-      throws IOException {
-    boolean checksum = config.persistence.rdbchecksum.value();
-    try (RdbReadAhead ahead =
-            new RdbReadAhead(
-                environment, from, checksum, into.keyspace.hashing(), new LoadMonitor(from, into));
-        RdbReader reader = new RdbReader(ahead, into.keyspace.databases(), checksum)) {
-      try {
-        reader.read(loader);
-        if (reader.trailingBytes().hasRemaining() || !ahead.isAtEnd()) {
-          throw new RdbFormatException(
-              "unexpected bytes after the end of the RDB", reader.offset());
-        }
-      } catch (IOException | RuntimeException | Error e) {
-        // The load has failed, so the connection is of no further use. Close it now, because the
-        // read-ahead thread may be blocked reading from it.
-        link.disconnect();
-        throw e;
-      }
-    }
-  }
-
   @Override
   public void install() throws IOException, InterruptedException {
-    IncomingDataset next = incoming;
+    RdbLoad next = incoming;
     if (next == null) {
       throw new IOException("nothing was received");
     }
-    long keys = next.keyspace.size();
+    long keys = next.dataset.keyspace.size();
     ReplicationHistory history =
         RdbHistory.completed(offer.master().history(), auxFields, offer.offset());
     MasterHistory master = offer.master().with(history);
@@ -286,8 +257,8 @@ final class FullSync implements MasterLink.Copy {
         link,
         log,
         new DatasetSwitch.Next(
-            next,
-            libraries,
+            next.dataset,
+            next.libraries,
             offer.offset(),
             RdbAux.selectedDatabase(auxFields),
             history,
@@ -327,7 +298,6 @@ final class FullSync implements MasterLink.Copy {
         // data that is still buffered.
         throw new SocketException("Socket closed");
       }
-      chunkMillis = environment.currentTimeMillis();
       liveDataset.progressed(bytes, into.memory.usedBytes());
       if (bytes >= nextCheck && !flushed) {
         nextCheck = bytes + SecondDatasetRoom.CHECK_INTERVAL_BYTES;

@@ -27,7 +27,7 @@ record FullSyncConditions(
    * A loaded dataset is estimated to be this many times larger than its RDB. The estimate assumes
    * small keys and a compressed RDB.
    */
-  private static final long MEMORY_PER_RDB_BYTE = 3;
+  static final long MEMORY_PER_RDB_BYTE = 3;
 
   /**
    * Whether to load the new dataset alongside the current one.

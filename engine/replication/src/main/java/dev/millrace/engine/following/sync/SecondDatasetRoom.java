@@ -48,6 +48,11 @@ public final class SecondDatasetRoom {
     return true;
   }
 
+  /** As {@link #hasRoomFor}, for a dataset that is loaded only if it fits. */
+  boolean fits(long wantedBytes) {
+    return wantedBytes + RESERVE_BYTES <= availableBytes.getAsLong();
+  }
+
   /** Whether enough memory remains to continue loading a second dataset. */
   boolean hasRoomLeft() {
     return availableBytes.getAsLong() > RESERVE_BYTES;

@@ -94,6 +94,8 @@ final class Coverage {
     AGE_OF_OLD_DATA,
     REPLACED_DATASET("keys that its full sync replaces"),
     ROLLBACK("which the master never had"),
+    SKIP_TO_BASE("were not executed"),
+    CANCELLED_SKIP("instead of loading the master's base"),
     PROMOTION_IN_A_CHAIN,
     // See TimeoutRules, SlowSync and SlowClients.
     TIMEOUT_OF_A_REPLICA,

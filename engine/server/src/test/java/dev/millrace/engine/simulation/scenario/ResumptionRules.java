@@ -154,11 +154,12 @@ final class ResumptionRules {
 
   private static boolean holds(Member master, long offset, byte[] part) {
     String segment = new SegmentName(offset).fileName();
-    return DIRECTORIES.stream()
-        .anyMatch(directory ->
-            hasBase(master, directory, offset, part)
-                && master.disk.list(directory).keySet().stream()
-                    .anyMatch(name -> name.startsWith(segment)));
+    return !master.settings.keepsAofInMemory()
+        && DIRECTORIES.stream()
+            .anyMatch(directory ->
+                hasBase(master, directory, offset, part)
+                    && master.disk.list(directory).keySet().stream()
+                        .anyMatch(name -> name.startsWith(segment)));
   }
 
   /** Whether a complete or growing base in this directory begins with the part. */

@@ -74,6 +74,8 @@ final class Settings {
       List.of(
           "enable-debug-command yes",
           "repl-ping-replica-period 1",
+          // No run is long enough for a base to pay.
+          "repl-skip-replay always",
           "replica-full-sync-buffer-limit 1mb",
           "active-defrag-ignore-bytes 1",
           "active-defrag-threshold-lower 1");
@@ -116,6 +118,14 @@ final class Settings {
 
   boolean hasSavePoints() {
     return !is("save", "");
+  }
+
+  /** Whether the server has left its AOF on the disk for one in memory. */
+  boolean keepsAofInMemory() {
+    return is("appendonly", "no")
+        && !hasSavePoints()
+        && is("aof-retention-size", "auto")
+        && is("aof-retention-time", "0");
   }
 
   /** Whether an automatic rewrite waits in a write peak of a few megabytes. */
