@@ -78,6 +78,7 @@ final class AbsenceWatch {
       disk.discardSaved();
       return;
     }
+    window.restore();
     ReplicasFile.Content found = disk.read();
     found.replicas().forEach(absent::add);
     for (AbsentReplica replica : absent.all()) {
@@ -96,11 +97,12 @@ final class AbsenceWatch {
    */
   void loaded(long nowMillis) {
     replication.claims().restartGraces(nowMillis);
+    window.loaded(nowMillis);
   }
 
   /** Runs the periodic checks, ten times a second. */
   void tick(Role role, long nowMillis) {
-    window.tick(nowMillis);
+    window.tick(role, nowMillis);
     // Take the role from the configuration, not the link: a replica that is shutting down has
     // already closed its link.
     boolean isMaster = !role.master().isSet();
@@ -121,6 +123,7 @@ final class AbsenceWatch {
     }
     if (isLogKept.getAsBoolean()) {
       disk.update(state());
+      window.save();
     }
   }
 
@@ -250,10 +253,11 @@ final class AbsenceWatch {
     }
   }
 
-  /** Saves the replicas' final offsets. Does I/O. */
+  /** Saves the replicas' final offsets, and the history of writes. Does I/O. */
   void close() {
     if (isLogKept.getAsBoolean()) {
       disk.close(state());
+      window.close();
     }
   }
 }

@@ -45,6 +45,7 @@ public final class MillraceCommand implements CommandGroup {
   private final Role role;
   private final DigestCommand digest;
   private final TimesCommand times;
+  private final OutageWindow window;
   private final ApplyCommand apply;
   private final OnceCommand once;
   private final ForgetCommand forget;
@@ -54,6 +55,7 @@ public final class MillraceCommand implements CommandGroup {
       Role role,
       DigestsAtOffset digests,
       WriteTimes writeTimes,
+      OutageWindow window,
       Clients clients,
       Supplier<@Nullable ApplyControl> delayed,
       ForgetCommand forget,
@@ -62,6 +64,7 @@ public final class MillraceCommand implements CommandGroup {
     this.once = once;
     this.replication = replication;
     this.role = role;
+    this.window = window;
     this.apply = new ApplyCommand(delayed, clients);
     this.times = new TimesCommand(writeTimes, clients);
     this.digest = new DigestCommand(digests, clients);
@@ -137,6 +140,11 @@ public final class MillraceCommand implements CommandGroup {
                     .summary("Returns the AOF files and the offsets that each holds.")
                     .handledBy(call -> LogFilesReply.write(call.reply(), replication)))
             .subcommand(
+                subcommand("writes", 2)
+                    .complexity("O(N) where N is the number of minutes, at most seven days")
+                    .summary("Returns the bytes written over the last seven days.")
+                    .handledBy(call -> window.writeHistory(call.reply())))
+            .subcommand(
                 subcommand("forget", 4)
                     .complexity("O(1)")
                     .summary("Removes a replica that will not return from the absent replicas.")
@@ -199,7 +207,10 @@ public final class MillraceCommand implements CommandGroup {
         "    Starts a session for ONCE, which lasts for a day.",
         "TIMES <offset>",
         "    Up to 1000 offsets from this one on, each with the Unix time in",
-        "    milliseconds at which the replication stream ended there.");
+        "    milliseconds at which the replication stream ended there.",
+        "WRITES",
+        "    The bytes written to the replication stream in the last seven days,",
+        "    in steps of 1 to 10 minutes, oldest first.");
   }
 
   private static Command.Builder subcommand(String name, int arity) {

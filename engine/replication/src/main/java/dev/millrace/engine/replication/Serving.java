@@ -40,6 +40,7 @@ public final class Serving implements AutoCloseable {
   // A dedicated thread for saving replica positions, so that a slow fsync cannot block commands'
   // background work.
   private final BackgroundThread saver;
+  private final OutageWindow window;
   private final AbsenceWatch absences;
   private final LagWatch lags;
   private final ReplicaListCommand replicaList;
@@ -105,10 +106,17 @@ public final class Serving implements AutoCloseable {
     replicaList = new ReplicaListCommand(replication, lags);
     minReplicas = new MinReplicas(replication.replicas(), lags::lagMillis, settings);
     saver = new BackgroundThread(core.environment(), core.requests()::submit);
+    window =
+        new OutageWindow(
+            replication,
+            store.stream(),
+            storage.writeTimes(),
+            new WriteHistoryFile(config.persistence.logDirectory(), saver),
+            core.clock());
     absences =
         new AbsenceWatch(
             replication,
-            new OutageWindow(replication, store.stream(), storage.writeTimes(), core.clock()),
+            window,
             new ReplicasOnDisk(
                 new ReplicasFile(config.persistence.logDirectory()),
                 saver,
@@ -213,6 +221,7 @@ public final class Serving implements AutoCloseable {
                 role,
                 storage.digests(),
                 storage.writeTimes(),
+                window,
                 core.clients(),
                 delayed,
                 new ForgetCommand(

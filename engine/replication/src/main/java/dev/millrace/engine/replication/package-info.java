@@ -19,7 +19,8 @@
  *
  * <p>{@code AbsentReplicas} tracks the positions of disconnected replicas. {@code AbsenceWatch}
  * reports whether those replicas can still resume, and {@code ReplicasOnDisk} persists the
- * positions across restarts. {@code OutageWindow} reports how long any replica could stay away.
+ * positions across restarts. {@code OutageWindow} reports how long any replica could stay away,
+ * from the busiest stretch of a {@code WriteHistory} that {@code WriteSampler} fills.
  *
  * <p>{@code ReplicaListCommand} passes the positions to Millrace replicas, which hold them as
  * {@code InheritedReplicas} until a promotion. {@code SegmentRequests} sends them the segments they

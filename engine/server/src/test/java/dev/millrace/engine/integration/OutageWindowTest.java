@@ -28,6 +28,11 @@ class OutageWindowTest {
     return server.infoNumber("replication", "log_retention_seconds");
   }
 
+  private static long peak(SimulatedServer server, String outage) {
+    String peaks = "," + server.infoField("replication", "log_peak_write_bytes");
+    return Long.parseLong(peaks.replaceFirst(".*," + outage + "=(\\d+).*", "$1"));
+  }
+
   /** Overwrites one key at 10 KB/s. */
   private static void write(SimulatedServer master, int seconds) {
     for (int i = 0; i < seconds; i++) {
@@ -58,7 +63,7 @@ class OutageWindowTest {
     master.restart();
     sleepMillis(1000);
     assertThat(age(master)).isBetween(40L, 45L);
-    assertThat(retention(master)).as("loading the AOF is not a write").isEqualTo(-1);
+    assertThat(retention(master)).as("loading the AOF is not a write").isGreaterThan(90_000);
   }
 
   @Test
@@ -132,8 +137,8 @@ class OutageWindowTest {
 
     assertThat(age(master)).isGreaterThan(85);
     assertThat(age(replica)).isBetween(18L, 22L);
-    assertThat(retention(master)).isBetween(900L, 1200L);
-    assertThat(retention(replica)).as("the full sync is not a write").isBetween(90L, 120L);
+    assertThat(retention(master)).as("3 MB in 90 s").isBetween(270L, 330L);
+    assertThat(retention(replica)).as("the full sync is not a write").isBetween(330L, 420L);
 
     replica.client().text("REPLICAOF", "NO", "ONE");
     write(replica, 5);
@@ -142,10 +147,66 @@ class OutageWindowTest {
 
   @Test
   @Simulated
-  void theLowestLimitShouldDecideWhatTheRetentionCovers() {
+  void aBurstShouldDecideTheForecastAlsoAfterACrashAndARestart() {
+    SimulatedServer master = SimulatedServer.start("aof-retention-size 1mb");
+    Traffic.set(master.client(), "key", 1, 1000, 2_000_000);
+    rewrite(master);
+    sleepMillis(180_000);
+    assertThat(retention(master)).isBetween(0L, 60L);
+
+    master.kill();
+    master.restart();
+    assertThat(retention(master)).isBetween(0L, 60L);
+
+    master.client().text("SET", "key", "v".repeat(500_000));
+    master.stop();
+    sleepMillis(300_000);
+    master.restart();
+    sleepMillis(1000);
+    assertThat(retention(master)).isBetween(0L, 60L);
+    assertThat(peak(master, "5m")).isBetween(2_500_000L, 2_700_000L);
+  }
+
+  @Test
+  @Simulated
+  void aCorruptHistoryShouldNotStopAStart() throws IOException {
+    SimulatedServer master = SimulatedServer.start();
+    write(master, 1);
+    master.stop();
+    Files.writeString(master.directory().resolve("appendonlydir.writes"), "garbage");
+    master.restart();
+
+    assertThat(retention(master)).isEqualTo(-1);
+    assertThat(master.log()).contains("Ignoring /data/appendonlydir.writes");
+  }
+
+  @Test
+  @Simulated
+  void aCatchUpShouldNotCountAsABurst() {
+    SimulatedServer master = SimulatedServer.start();
+    SimulatedServer replica = SimulatedServer.start("aof-retention-size 2mb");
+    replica.follow(master);
+    write(master, 5);
+    replica.stop();
+    write(master, 400);
+    replica.restart(master.replicaOf());
+    replica.awaitOffset(master);
+    write(master, 5);
+
+    assertThat(master.infoNumber("stats", "sync_full")).isLessThanOrEqualTo(1);
+    assertThat(retention(replica)).as("2 MB at 10 KB/s").isBetween(150L, 230L);
+  }
+
+  @Test
+  @Simulated
+  void theLowestLimitShouldDecideWhatTheRetentionCovers() throws IOException {
     SimulatedServer master = SimulatedServer.startWithDisk(40 << 20);
     Traffic.set(master.client(), "data", 1000, 1000, 1_000_000);
     rewrite(master);
+    // Forget the import, to have a steady rate.
+    master.stop();
+    Files.delete(master.directory().resolve("appendonlydir.writes"));
+    master.restart();
     write(master, 65);
     assertThat(retention(master)).as("half of the free space").isBetween(1000L, 2100L);
 
