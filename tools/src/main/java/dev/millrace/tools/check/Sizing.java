@@ -8,6 +8,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Computes memory, retention and volume by the rules of docs/production.md. */
 final class Sizing {
@@ -17,6 +21,8 @@ final class Sizing {
   private static final int READ_BYTES = 25;
 
   private static final int WRITE_BYTES = 50;
+
+  private static final Pattern PEAK = Pattern.compile("\\b([1-9]\\d{0,5}[mh])=(\\d{1,18})");
 
   private Sizing() {}
 
@@ -104,28 +110,89 @@ final class Sizing {
     long rate = Math.ceilDiv(bytes * 1000, period.toMillis());
     report.figure("write_bytes_per_second", rate);
     report.figure("write_rate_estimated", !isExact);
+    NavigableMap<Long, Long> peaks = peaks(after.info);
     report.add(
         Section.SIZING,
         "write rate",
-        "%s/s over %s, %s. Measure at peak load"
+        "%s/s over %s, %s%s"
             .formatted(
                 text(rate),
                 text(period),
                 isExact
                     ? "from the replication offset"
-                    : "estimated from client traffic, because a server without replicas has no replication offset"));
+                    : "estimated from client traffic, because a server without replicas has no replication offset",
+                peaks.isEmpty() ? ". Measure at peak load" : ""));
+    if (peaks.isEmpty()) {
+      disk(rate * outage.toSeconds(), dataBytes, outage, "at that rate", report);
+    } else {
+      disk(
+          busiest(peaks, after.info, outage, report), dataBytes, outage, "in that stretch", report);
+    }
+  }
 
+  /** The most bytes that a Millrace server has written, by the seconds of the stretch. */
+  private static NavigableMap<Long, Long> peaks(InfoText info) {
+    NavigableMap<Long, Long> peaks = new TreeMap<>();
+    Matcher peak = PEAK.matcher(info.text("log_peak_write_bytes"));
+    while (peak.find()) {
+      peaks.put(Duration.parse("PT" + peak.group(1)).toSeconds(), Long.parseLong(peak.group(2)));
+    }
+    return peaks;
+  }
+
+  /** Reports and returns the bytes of the busiest stretch that is as long as the outage. */
+  private static long busiest(
+      NavigableMap<Long, Long> peaks, InfoText info, Duration outage, Report report) {
+    long bytes = bytesAtMost(peaks, outage.toSeconds());
+    Duration history =
+        Duration.ofSeconds(Math.max(0, Instance.number(info, "log_write_history_seconds")));
+    report.figure("write_history_seconds", history.toSeconds());
+    String origin =
+        history.compareTo(outage) < 0
+            ? "%s in %s, if the writes of the last %s repeat"
+            : "%s in the busiest %s of the last %s";
+    report.add(
+        Section.SIZING,
+        "peak writes",
+        history.toDays() == 0
+            ? origin.formatted(text(bytes), text(outage), text(history))
+                + ". Check again after a whole day"
+            : origin.formatted(text(bytes), text(outage), history.toHours() + "h"));
+    return bytes;
+  }
+
+  /**
+   * Bounds a stretch that the server does not list: by the next longer one, which is exact for a
+   * burst, or by a sum of shorter ones, which is exact for a steady rate.
+   */
+  private static long bytesAtMost(NavigableMap<Long, Long> peaks, long seconds) {
+    Map.Entry<Long, Long> longer = peaks.ceilingEntry(seconds);
+    Map.Entry<Long, Long> shorter = peaks.floorEntry(seconds);
+    long bytes = longer == null ? Long.MAX_VALUE : longer.getValue();
+    if (shorter == null) {
+      return bytes;
+    }
+    long rest = seconds % shorter.getKey();
+    return Math.min(
+        bytes,
+        seconds / shorter.getKey() * shorter.getValue()
+            + (rest == 0 ? 0 : bytesAtMost(peaks, rest)));
+  }
+
+  private static void disk(
+      long missedBytes, long dataBytes, Duration outage, String when, Report report) {
     // A base is at most as large as the dataset.
-    long retentionGb = Math.ceilDiv(rate * outage.toSeconds() + dataBytes, GB);
+    long retentionGb = Math.ceilDiv(missedBytes + dataBytes, GB);
     long volumeGb = Math.ceilDiv(2 * (retentionGb * GB + dataBytes), GB);
     report.figure("outage_seconds", outage.toSeconds());
+    report.figure("outage_write_bytes", missedBytes);
     report.figure("retention_bytes", retentionGb * GB);
     report.figure("volume_bytes", volumeGb * GB);
     report.add(
         Section.SIZING,
         "disk",
-        "for an outage of %s at that rate: aof-retention-size %dgb, on a volume of %d GB"
-            .formatted(text(outage), retentionGb, volumeGb));
+        "for an outage of %s %s: aof-retention-size %dgb, on a volume of %d GB"
+            .formatted(text(outage), when, retentionGb, volumeGb));
   }
 
   static void memory(long dataBytes, String origin, Report report) {

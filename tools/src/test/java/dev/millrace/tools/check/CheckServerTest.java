@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.server.ServerTables;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.LaterPeers;
+import dev.millrace.engine.testing.LiveServer;
+import dev.millrace.engine.testing.ProcessPeer;
 import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.tools.AsRedis6;
@@ -80,6 +82,20 @@ class CheckServerTest {
           .filteredOn(name -> !before.contains(name))
           .allMatch(name ->
               name.matches("cmdstat_(ping|info|scan|type|config.get|acl.list|command.info)"));
+    }
+  }
+
+  @Test
+  void aMillraceShouldBeSizedByABurstThatPrecededTheCheck() {
+    try (ProcessPeer server = LiveServer.startLean("--appendonly", "yes")) {
+      server.client().text("SET", "key", "v".repeat(1 << 20));
+
+      CommandLineRun run =
+          CommandLineRun.of("check", "127.0.0.1:" + server.port(), "--measure", "1s", "--json");
+
+      assertThat(run.out())
+          .contains("\"write_bytes_per_second\":0,", "in 1h, if the writes of the last")
+          .containsPattern("\"outage_write_bytes\":\\d{7,}");
     }
   }
 

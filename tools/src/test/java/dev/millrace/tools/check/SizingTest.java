@@ -42,6 +42,46 @@ class SizingTest {
         .contains("\"write_bytes_per_second\":" + rate + ",", "estimated from");
   }
 
+  /** A Millrace server with 512 MB of data, measured while it writes 10 MB/s. */
+  private static String ofMillrace(String peaks, long historySeconds, Duration outage) {
+    InfoText info =
+        new InfoText(
+            "used_memory:%d\nrepl_backlog_active:1\nmaster_repl_offset:%d\nlog_peak_write_bytes:%s\nlog_write_history_seconds:%d"
+                .formatted(512 << 20, 100 << 20, peaks, historySeconds));
+    Report report = new Report("server");
+    Sizing.Counters after = new Sizing.Counters(info, 1, 1);
+    Sizing.report(counters(1, 0, 0, 0, 0), after, Duration.ofSeconds(10), outage, report);
+    return report.json();
+  }
+
+  @Test
+  void aBurstShouldCountWithItsSizeAndNotWithItsRate() {
+    assertThat(ofMillrace("1h=2147483648,24h=2147483648", 604_800, Duration.ofDays(1)))
+        .contains("2.0 GB in the busiest 24h of the last 168h", "aof-retention-size 3gb")
+        .doesNotContain("peak load", "Check again");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "30m=30,1h=60,2h=120 | 90 | 90",
+        "30m=50,1h=50,2h=51 | 90 | 51",
+        "30m=30,1h=60,2h=120 | 1 | 30",
+        "30m=30,1h=60,2h=120 | 300 | 300"
+      })
+  void anOutageThatTheServerDoesNotListShouldGetAnUpperBound(
+      String peaks, long minutes, long bytes) {
+    assertThat(ofMillrace(peaks, 604_800, Duration.ofMinutes(minutes)))
+        .contains("\"outage_write_bytes\":" + bytes + ",");
+  }
+
+  @Test
+  void aShortHistoryShouldBeNamed() {
+    assertThat(ofMillrace("1h=600", 120, Duration.ofHours(1)))
+        .contains("600 B in 1h, if the writes of the last 2m repeat. Check again");
+  }
+
   @Test
   void countersThatWereResetShouldGiveNoRetention() {
     assertThat(json(counters(0, 0, 900, 9, 9), counters(0, 0, 100, 1, 1)))
