@@ -51,7 +51,7 @@ record InfoReply(Map<String, String> fields) {
     Map<String, InfoReply> found = new LinkedHashMap<>();
     fields.forEach((field, value) -> {
       if (field.startsWith(prefix) && value.contains("=")) {
-        found.put(field.substring(prefix.length()), pairs(value));
+        found.put(field.substring(prefix.length()), pairs(field));
       }
     });
     return found;
@@ -79,9 +79,10 @@ record InfoReply(Map<String, String> fields) {
     return groups;
   }
 
-  private static InfoReply pairs(String value) {
+  /** Parses a field with a value like {@code a=1,b=2}. The result is empty if it is missing. */
+  InfoReply pairs(String field) {
     Map<String, String> pairs = new LinkedHashMap<>();
-    Arrays.stream(value.split(","))
+    Arrays.stream(text(field).split(","))
         .map(pair -> pair.split("=", 2))
         .filter(pair -> pair.length == 2)
         .forEach(pair -> pairs.put(pair[0], pair[1]));

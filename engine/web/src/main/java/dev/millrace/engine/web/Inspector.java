@@ -100,6 +100,11 @@ final class Inspector {
         info.has("consensus_state") ? run("MILLRACE", "CONSENSUS", "CHANGES") : Reply.NONE);
   }
 
+  /** The reply to MILLRACE WRITES. */
+  Reply daysOfWrites() {
+    return mode().hasDataset() ? run("MILLRACE", "WRITES") : Reply.NONE;
+  }
+
   private Mode mode() {
     return server.config().mode();
   }

@@ -63,7 +63,7 @@ record PageState(
 
   private void addData(Map<String, Object> state) {
     state.put("keys", info.numbered("db").stream().mapToLong(db -> db.number("keys")).sum());
-    state.put("log", offsets(log));
+    state.put("log", log.numbers());
     state.put(
         "replicas",
         rows(
@@ -96,20 +96,6 @@ record PageState(
           return row;
         })
         .toList();
-  }
-
-  /**
-   * Converts a MILLRACE LOG reply, which has only maps, arrays and integers, to JSON-ready objects.
-   */
-  private static Object offsets(Reply reply) {
-    if (reply.type() == '%') {
-      Map<String, Object> entries = new LinkedHashMap<>();
-      reply.entries().forEach((name, value) -> entries.put(name, offsets(value)));
-      return entries;
-    }
-    return reply.type() == '*'
-        ? reply.items().stream().map(PageState::offsets).toList()
-        : reply.number();
   }
 
   private static List<Map<String, String>> rows(List<InfoReply> rows, String fields) {

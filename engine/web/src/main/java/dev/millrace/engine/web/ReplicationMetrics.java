@@ -6,8 +6,8 @@ import io.prometheus.metrics.model.snapshots.Labels;
 import java.util.List;
 
 /**
- * Exports metrics for the link to the master, for each replica, and for each change stream consumer
- * group.
+ * Exports metrics for the link to the master, for each replica, for the busiest stretches of
+ * writes, and for each change stream consumer group.
  */
 record ReplicationMetrics(InfoReply info) implements Metrics.Source {
   @Override
@@ -18,6 +18,14 @@ record ReplicationMetrics(InfoReply info) implements Metrics.Source {
     info.numbered("slave").forEach(replica -> connected(out, replica));
     info.numbered("absent_replica").forEach(replica -> absent(out, replica));
     info.groups().forEach(group -> group(out, group));
+    InfoReply peaks = info.pairs("log_peak_write_bytes");
+    for (String outage : peaks.fields().keySet()) {
+      out.gauge(
+          "millrace_log_peak_write_bytes",
+          "The most bytes written in any stretch of this length in the last seven days.",
+          labels("outage", outage),
+          peaks.decimal(outage));
+    }
   }
 
   private void master(Exposition out) {

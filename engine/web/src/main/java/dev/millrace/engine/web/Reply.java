@@ -37,6 +37,19 @@ record Reply(char type, String text, List<Reply> items, Map<String, Reply> entri
     return entries.getOrDefault(name, NONE);
   }
 
+  /** Converts a reply that has only maps, arrays and integers to JSON-ready objects. */
+  Object numbers() {
+    if (type == ':') {
+      return number();
+    }
+    if (type == '*') {
+      return items.stream().map(Reply::numbers).toList();
+    }
+    Map<String, Object> converted = new LinkedHashMap<>();
+    entries.forEach((name, value) -> converted.put(name, value.numbers()));
+    return converted;
+  }
+
   private static Reply read(ByteBuffer input) {
     char type = (char) input.get();
     int lineBytes = 0;

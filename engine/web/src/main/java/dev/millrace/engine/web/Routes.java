@@ -61,6 +61,7 @@ final class Routes {
       new EnumMap<>(Purpose.class);
   private final SharedQuery<Metrics> metrics;
   private final SharedQuery<PageState> state;
+  private final SharedQuery<Reply> days;
   private final SharedQuery<InfoReply> activity;
 
   Routes(PluginContext server, Access access, WriteRoutes writes, Executor httpThread)
@@ -80,6 +81,7 @@ final class Routes {
     }
     metrics = new SharedQuery<>(executor, inspector::metrics, TIMEOUT);
     state = new SharedQuery<>(executor, inspector::pageState, TIMEOUT);
+    days = new SharedQuery<>(executor, inspector::daysOfWrites, TIMEOUT);
     activity = new SharedQuery<>(executor, inspector::activity, TIMEOUT);
   }
 
@@ -107,6 +109,7 @@ final class Routes {
       case "/readyz" -> ready(parameters.getOrDefault("role", List.of()));
       case "/metrics" -> guarded(request, () -> render(metrics, Metrics::response));
       case "/state" -> guarded(request, () -> render(state, now -> now.response(history)));
+      case "/days" -> guarded(request, () -> render(days, all -> Response.json(all.numbers())));
       case "/writes" -> guarded(request, writes::rate).exceptionally(Routes::failure);
       case "/prefixes" ->
           guarded(request, () -> writes.prefixes(parameters)).exceptionally(Routes::failure);

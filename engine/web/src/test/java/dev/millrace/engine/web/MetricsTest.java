@@ -81,6 +81,14 @@ class MetricsTest {
   }
 
   @Test
+  void thePeakWritesShouldBeExportedForEachOutage() {
+    assertThat(scrape(new ReplicationMetrics(info("log_peak_write_bytes:5m=7,1h=90\n"))))
+        .contains(
+            "millrace_log_peak_write_bytes{outage=\"5m\"} 7",
+            "millrace_log_peak_write_bytes{outage=\"1h\"} 90");
+  }
+
+  @Test
   void shouldExportCommandMetricsWithoutLeakingUserData() {
     InfoReply info =
         info(

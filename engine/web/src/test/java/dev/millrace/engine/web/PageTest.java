@@ -56,6 +56,7 @@ class PageTest {
           .contains("\"replica\">127.0.0.1:" + replica.port() + "<", "\"catches up in\">caught up<")
           .contains(">10.0.0.7:6379</td>", ">can resume</td>", ">aof-retention-size</td>")
           .contains("<td class=\"number\" data-heading=\"calls\">3,000</td>", " min ago")
+          .contains(">Bytes per minute, in your time zone<", ">10.0.0.7:6379 missed 3.")
           .doesNotContain(">no replica is online<", ">no fsyncs<", ">no samples yet<")
           .contains("<dt>keys</dt><dd>3,000</dd>", "<span id=\"trouble\" role=\"status\"></span>");
       takeScreenshotsUnderLoad(master, address);
@@ -173,7 +174,7 @@ class PageTest {
                 "--disable-component-update",
                 "--disable-sync",
                 "--hide-scrollbars",
-                "--window-size=1100,1500",
+                "--window-size=1100,1720",
                 "--virtual-time-budget=3000",
                 "--user-data-dir=" + profile));
     if (System.getProperty("user.name").equals("root")) {

@@ -97,6 +97,10 @@ class WebPluginTest {
     assertThat(get("/state").body())
         .contains("\"log_first_byte_age_seconds\":", "\"log_retention_seconds\":")
         .contains("\"log_covers_replicas\":", "\"log_fetch_bytes\":", "\"log_fetch_state\":");
+    assertThat(get("/metrics").body()).contains("\nmillrace_log_peak_write_bytes{outage=\"1h\"} ");
+    await()
+        .untilAsserted(() ->
+            assertThat(get("/days").body()).containsPattern("\"step-ms\":60000,\"bytes\":.[1-9]"));
   }
 
   @Test
@@ -154,7 +158,7 @@ class WebPluginTest {
   void aPasswordShouldProtectEverythingButTheHealthChecks() throws Exception {
     server.client().text("CONFIG", "SET", "http-password", "sesame");
 
-    for (String path : List.of("/", "/metrics", "/state")) {
+    for (String path : List.of("/", "/metrics", "/state", "/days")) {
       HttpResponse<String> refused = get(path);
       assertThat(refused.statusCode()).isEqualTo(401);
       assertThat(refused.headers().firstValue("WWW-Authenticate")).isPresent();
