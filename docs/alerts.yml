@@ -128,19 +128,30 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The absent replica {{ $labels.slave_ip }}:{{ $labels.slave_port }} will need a full sync within 15 minutes.'
+      - alert: MillraceAbsentReplicaLost
+        expr: millrace_absent_replica_resumable == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The absent replica {{ $labels.slave_ip }}:{{ $labels.slave_port }} can no longer resume from {{ $labels.instance }} and will need a full sync. If it will not return, remove it with MILLRACE FORGET.'
       - alert: MillraceReplicaLacksHistory
         expr: millrace_log_covers_replicas == 0 and on (job, instance) redis_slave_priority > 0
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: 'If {{ $labels.instance }} were promoted, a replica that is absent or lags would need a full sync. See log_fetch_state in its INFO.'
-      # Replace 3600 by the longest outage, in seconds, after which a replica must resume without a full sync.
+      # Replace 3600 by the longest outage, in seconds, after which a replica must resume without a full sync,
+      # and "1h" by the same time: 5m, 15m, 30m, 1h, 2h, 4h, 8h, 12h, 24h, 48h, 72h or 168h.
       - alert: MillraceRetentionTooShort
         expr: millrace_log_retention_seconds < 3600
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: 'At the present write rate, the AOF of {{ $labels.instance }} covers an outage of only {{ $value | humanizeDuration }}. Check aof-retention-size and the free space.'
+          summary: >-
+            In the busiest stretch of the last seven days, the AOF of {{ $labels.instance }} covers an outage of only {{ $value | humanizeDuration }}.
+            {{ range printf "millrace_log_peak_write_bytes{outage=%q,job=%q,instance=%q} + ignoring (outage) group_left redis_memory_used_bytes" "1h" $labels.job $labels.instance | query -}}
+            An outage of {{ .Labels.outage }} needs an aof-retention-size of {{ .Value | humanize1024 }}B. {{ end -}}
+            Check that directive and the free space.
       - alert: MillraceConsumerGroupLagging
         expr: millrace_change_stream_behind_bytes > 256e6
         for: 5m

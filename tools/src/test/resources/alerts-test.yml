@@ -147,16 +147,38 @@ tests:
         eval_time: 12m
         exp_samples: [{labels: '{instance="a"}', value: 1}, {labels: '{instance="b"}', value: 2}]
 
-  - name: a short retention alerts (a), but not in a brief write peak (b) or on an idle server (c)
+  - name: a short retention alerts (a), but not at once (b) or on an idle server (c)
     interval: 1m
     input_series:
       - {series: 'millrace_log_retention_seconds{job="millrace",instance="a"}', values: 600+0x20}
       - {series: 'millrace_log_retention_seconds{job="millrace",instance="b"}', values: 7200+0x14 600+0x5}
       - {series: 'millrace_log_retention_seconds{job="millrace",instance="c"}', values: Inf+0x20}
+      - {series: 'millrace_log_peak_write_bytes{job="millrace",instance="a",outage="1h"}', values: 2147483648+0x20}
+      - {series: 'millrace_log_peak_write_bytes{job="millrace",instance="a",outage="2h"}', values: 4294967296+0x20}
+      - {series: 'millrace_log_peak_write_bytes{job="millrace",instance="b",outage="1h"}', values: 1+0x20}
+      - {series: 'redis_memory_used_bytes{job="millrace",instance="a"}', values: 1073741824+0x20}
+      - {series: 'redis_memory_used_bytes{job="millrace",instance="b"}', values: 1+0x20}
+    alert_rule_test:
+      - alertname: MillraceRetentionTooShort
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {job: millrace, instance: a, severity: warning}
+            exp_annotations:
+              summary: In the busiest stretch of the last seven days, the AOF of a covers an outage of only 10m 0s. An outage of 1h needs an aof-retention-size of 3GiB. Check that directive and the free space.
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertstate="firing"})
         eval_time: 20m
         exp_samples: [{labels: '{instance="a"}', value: 1}]
+
+  - name: an absent replica that has lost its place alerts (1), and one that can resume (2) does not
+    interval: 1m
+    input_series:
+      - {series: 'millrace_absent_replica_resumable{job="millrace",instance="a",slave_port="1"}', values: 1 0+0x60}
+      - {series: 'millrace_absent_replica_resumable{job="millrace",instance="a",slave_port="2"}', values: 1+0x61}
+    promql_expr_test:
+      - expr: count by (alertname, slave_port) (ALERTS{alertstate="firing"})
+        eval_time: 60m
+        exp_samples: [{labels: '{alertname="MillraceAbsentReplicaLost",slave_port="1"}', value: 1}]
 
   - name: a replica that lacks history alerts (a), but not while it fetches briefly (b), if it is never promoted (c), or behind a stock master (d)
     interval: 1m
