@@ -8,6 +8,7 @@ import dev.millrace.engine.simulation.disk.Device;
 import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.RespClient;
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
@@ -180,7 +181,7 @@ class SkipAheadTest {
     }
   }
 
-  private enum Fault {
+  enum Fault {
     REPLICA_KILLED,
     POWER_CUT,
     REPLICA_STOPPED,
@@ -202,7 +203,7 @@ class SkipAheadTest {
   @ParameterizedTest
   @EnumSource
   void l5_aFaultAtAnyMomentEndsWithTheMastersDataset(Fault fault) {
-    SplittableRandom random = new SplittableRandom(fault.ordinal());
+    SplittableRandom random = new SplittableRandom(fault.name().hashCode());
     // The moments range from the handshake to after the base has joined the AOF.
     for (long millis = 0; millis < 300; millis += 1 + random.nextLong(1 + 2 * millis)) {
       Outage outage = new Outage();
@@ -278,7 +279,8 @@ class SkipAheadTest {
   }
 
   private static Device.Operation anyOperation(SplittableRandom random) {
-    return Device.Operation.values()[random.nextInt(Device.Operation.values().length)];
+    List<Device.Operation> all = List.of(Device.Operation.values());
+    return all.get(random.nextInt(all.size()));
   }
 
   private static void forAWhile(SimulatedServer server, Consumer<Device> fault) {

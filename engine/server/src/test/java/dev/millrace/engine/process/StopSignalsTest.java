@@ -2,7 +2,6 @@ package dev.millrace.engine.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.backlog.Environment;
 import dev.millrace.engine.admin.Lifecycle;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ShutdownMode;
@@ -20,7 +19,6 @@ class StopSignalsTest {
   private boolean shuttingDown;
   private final StopSignals signals =
       new StopSignals(
-          Environment.SYSTEM,
           config.server,
           new Lifecycle() {
             @Override

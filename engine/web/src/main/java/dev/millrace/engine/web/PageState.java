@@ -76,7 +76,9 @@ record PageState(
             "ip port state offset absent_seconds missed_bytes left_bytes left_seconds setting"));
     state.put("groups", rows(info.groups(), "name last"));
     state.put(
-        "resyncs", replyRows(resyncs, "time-ms replica outcome rule setting bytes microseconds"));
+        "resyncs",
+        replyRows(
+            resyncs, "time-ms replica outcome rule setting bytes skipped-bytes microseconds"));
     state.put("commands", busiestCommands());
   }
 
