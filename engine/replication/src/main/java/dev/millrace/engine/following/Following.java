@@ -157,11 +157,7 @@ public final class Following implements AutoCloseable {
     limitFile =
         new ApplyLimitFile(
             core.environment(), config.persistence.logDirectory(), executor::submit, core.clock());
-    partialBase =
-        new PartialBaseKeeper(
-            store.log(),
-            () -> DiskUse.scratchDirectory(config.persistence),
-            new BackgroundThread(core.environment(), executor::submit));
+    partialBase = newPartialBaseKeeper();
     if (config.persistence.appendonly.value()) {
       // These two files remind a restarted replica that it lacks some of the master's writes. Use
       // them only if the AOF is enabled. Servers without an AOF may share a directory, and would
@@ -226,6 +222,13 @@ public final class Following implements AutoCloseable {
     historyFetch =
         new HistoryFetch(
             config, storage, replication, link, linkSettings, ownership::wouldKeepHistory);
+  }
+
+  private PartialBaseKeeper newPartialBaseKeeper() {
+    return new PartialBaseKeeper(
+        storage.store().log(),
+        () -> DiskUse.scratchDirectory(core.config().persistence),
+        new BackgroundThread(core.environment(), executor::submit));
   }
 
   private KeyspaceSwap newSwap(Tracking tracking) {

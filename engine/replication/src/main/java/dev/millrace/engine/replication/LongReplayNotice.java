@@ -40,8 +40,8 @@ final class LongReplayNotice {
         && missedBytes >= Math.max(BYTES_MIN, DATASETS_MIN * datasetBytes)) {
       state = State.LOGGED;
       LOG.info(
-          "The partial resync of replica {} sends {}, although the whole dataset takes {}. A full"
-              + " sync may be faster: {} sets the gap from which a replica gets one. This is"
+          "The partial resync of replica {} sends {}, although the whole dataset takes {}. Unless the"
+              + " replica skips to a base, a full sync may be faster: {} sets the gap from which a replica gets one. This is"
               + " logged only once.",
           replica.name(),
           InfoWriter.human(missedBytes),

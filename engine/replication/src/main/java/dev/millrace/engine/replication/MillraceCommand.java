@@ -139,11 +139,7 @@ public final class MillraceCommand implements CommandGroup {
                     .complexity("O(N) where N is the number of files")
                     .summary("Returns the AOF files and the offsets that each holds.")
                     .handledBy(call -> LogFilesReply.write(call.reply(), replication)))
-            .subcommand(
-                subcommand("writes", 2)
-                    .complexity("O(N) where N is the number of minutes, at most seven days")
-                    .summary("Returns the bytes written over the last seven days.")
-                    .handledBy(call -> window.writeHistory(call.reply())))
+            .subcommand(writesSubcommand())
             .subcommand(
                 subcommand("forget", 4)
                     .complexity("O(1)")
@@ -211,6 +207,13 @@ public final class MillraceCommand implements CommandGroup {
         "WRITES",
         "    The bytes written to the replication stream in the last seven days,",
         "    in steps of 1 to 10 minutes, oldest first.");
+  }
+
+  private Command.Builder writesSubcommand() {
+    return subcommand("writes", 2)
+        .complexity("O(N) where N is the number of minutes, at most seven days")
+        .summary("Returns the bytes written over the last seven days.")
+        .handledBy(call -> window.writeHistory(call.reply()));
   }
 
   private static Command.Builder subcommand(String name, int arity) {

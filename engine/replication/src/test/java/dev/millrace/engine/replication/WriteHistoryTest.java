@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import java.util.Arrays;
-import java.util.Random;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 class WriteHistoryTest {
@@ -80,7 +80,7 @@ class WriteHistoryTest {
 
   @Test
   void theSizeThatIsNamedForAnOutageShouldCoverIt() {
-    Random random = new Random(1);
+    SplittableRandom random = new SplittableRandom(1);
     for (int i = 0; i < 300; i++) {
       long from = history.endMillis() + random.nextLong(i * MINUTE + 1);
       history.add(random.nextLong(GB), from, from + random.nextLong(10 * MINUTE));
