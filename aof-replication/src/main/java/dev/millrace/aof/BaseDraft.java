@@ -42,6 +42,9 @@ public final class BaseDraft implements WritableByteChannel {
    */
   private static final long IN_FLIGHT_BYTES_MAX = 4L << 20;
 
+  /** The same while the AOF is far behind. Much more would make the kernel queue all at once. */
+  private static final long AHEAD_OF_BUSY_DISK_BYTES_MAX = 256L << 20;
+
   private final SegmentedLog log;
   private final long offset;
   private final Pin pin;
@@ -57,6 +60,7 @@ public final class BaseDraft implements WritableByteChannel {
   private volatile @Nullable FileStamp stamp;
 
   private long writtenBack;
+  private long waitedAt;
 
   /** The journal may write up to this offset before it asks for the free space again. */
   private long roomUpTo;
@@ -189,17 +193,29 @@ public final class BaseDraft implements WritableByteChannel {
     }
     crc.update(duplicate);
     position = at + n;
-    if (!isDiskBehind()) {
-      openFile().writeBehind(at, at + n);
-      if (position - writtenBack >= IN_FLIGHT_BYTES_MAX + CHECK_EVERY_BYTES) {
-        writeBackPiece(position - IN_FLIGHT_BYTES_MAX);
-      }
-    }
+    keepPace(at);
     return n;
   }
 
   /**
-   * Whether so much of the AOF is not fsynced that the kernel may queue all of it at once. Any wait
+   * Waits for the disk in small pieces. What the file has gained on the disk is given back
+   * gradually, because writers wait for a snapshot that stands still.
+   */
+  private void keepPace(long writtenFrom) throws IOException {
+    boolean isDiskBehind = isDiskBehind();
+    if (!isDiskBehind) {
+      openFile().writeBehind(writtenFrom, position);
+    }
+    long limit = position - (isDiskBehind ? AHEAD_OF_BUSY_DISK_BYTES_MAX : IN_FLIGHT_BYTES_MAX);
+    if (limit - writtenBack >= CHECK_EVERY_BYTES && position - waitedAt >= CHECK_EVERY_BYTES) {
+      long sinceWait = Math.min(position - waitedAt, position - writtenFrom + CHECK_EVERY_BYTES);
+      writeBackPiece(Math.min(limit, writtenBack + 2 * sinceWait));
+      waitedAt = position;
+    }
+  }
+
+  /**
+   * Whether so much of the AOF is not fsynced that the kernel may queue all of it at once. A wait
    * for the disk would then last until that is written, and writers would wait for the snapshot.
    */
   private boolean isDiskBehind() {

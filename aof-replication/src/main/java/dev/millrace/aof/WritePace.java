@@ -6,18 +6,21 @@ package dev.millrace.aof;
  * and go on through one slow fsync (decision 0027).
  *
  * <pre>
- * lag                  ≤ 12   13    15    19.5   24     ≥ 27
- * segments per second   any   14     4     1     0.25   none (law L7)
+ * lag                  ≤ 14   14.25   15    18    22    26     ≥ 27
+ * segments per second   any    16      4     1     0.5   0.33   none (law L7)
  * </pre>
  *
  * <p>Owned by: journal thread.
  */
 final class WritePace {
   /** A burst of this many segments is never slowed down. */
-  static final int FREE_SEGMENTS = 12;
+  static final int FREE_SEGMENTS = 14;
 
   /** With the segments of one {@link LogSyncer} batch, at most 32 are not reported as durable. */
   static final int LAG_SEGMENTS_MAX = 27;
+
+  /** The segments per second at one segment beyond the free ones. */
+  private static final double FIRST_RATE = 4;
 
   /** The journal may be ahead of the rate by this long, so that it need not pause at each write. */
   private static final double SLACK_SECONDS = 0.002;
@@ -30,7 +33,7 @@ final class WritePace {
   static double segmentsPerSecond(double lag) {
     return lag <= FREE_SEGMENTS
         ? Double.POSITIVE_INFINITY
-        : Math.max(0, LAG_SEGMENTS_MAX - lag) / (lag - FREE_SEGMENTS);
+        : Math.clamp(LAG_SEGMENTS_MAX - lag, 0, 1) * FIRST_RATE / (lag - FREE_SEGMENTS);
   }
 
   /** Whether the next write may begin. */

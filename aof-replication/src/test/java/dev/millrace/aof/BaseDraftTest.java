@@ -40,6 +40,23 @@ class BaseDraftTest {
   }
 
   @Test
+  void aBaseThatIsFarAheadOfTheDiskShouldWaitInSmallPieces() throws IOException {
+    LogOptions tinySegments =
+        new LogOptions("appendonly.aof", 1, Long.MAX_VALUE, Long.MAX_VALUE, FsyncPolicy.NO, 1);
+    LogFixture fixture =
+        new LogFixture(new MemoryStore(), new MemoryLedger(List.of()), tinySegments);
+    try (BaseDraft draft = fixture.log.drafts().newBase(0, 0)) {
+      fixture.write(TestStream.select(0));
+      draft.write(ByteBuffer.allocate(30 << 20));
+      fixture.log.publishDurable(fixture.log.writtenOffset());
+      for (int i = 0; i < 16; i++) {
+        draft.write(ByteBuffer.allocate(64 << 10));
+      }
+      assertThat(fixture.store.writeBacks).singleElement().matches(bytes -> bytes < 3 << 20);
+    }
+  }
+
+  @Test
   void l3_shouldUnpinTheAofIfTheSnapshotFileCannotBeCreated() throws IOException {
     LogFixture fixture = LogFixture.fresh();
     fixture.store.observer =

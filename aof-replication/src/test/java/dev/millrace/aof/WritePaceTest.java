@@ -60,6 +60,12 @@ class WritePaceTest {
   }
 
   @Test
+  void writersShouldKeepAThirdOfTheirRateThroughAnFsyncOfFifteenSeconds() {
+    double[] written = run(90, second -> second >= 60 && second < 75 ? 0 : 1);
+    assertThat(Arrays.stream(written).min().orElseThrow()).isGreaterThan(0.33);
+  }
+
+  @Test
   void l7_aDiskThatHangsShouldStopWritersAtTheLimit() {
     assertThat(run(600, _ -> 0)[599]).isZero();
     assertThat(lagMax).isLessThan(WritePace.LAG_SEGMENTS_MAX + OFFERED_PER_MILLI);

@@ -26,12 +26,6 @@ public final class DraftStore implements SnapshotStore {
     void adopt(BaseDraft draft) throws IOException;
   }
 
-  /**
-   * A draft keeps to the pace of the disk by itself, so this matters only on file systems that
-   * ignore {@code sync_file_range}.
-   */
-  private static final long UNSYNCED_BYTES_MAX = 256L << 20;
-
   private final Opener opener;
   private @Nullable BaseDraft draft;
 
@@ -57,7 +51,8 @@ public final class DraftStore implements SnapshotStore {
 
       @Override
       public long unsyncedBytesMax() {
-        return UNSYNCED_BYTES_MAX;
+        // A draft keeps to the pace of the disk by itself. Writers would wait for a long fsync.
+        return Long.MAX_VALUE;
       }
 
       @Override
