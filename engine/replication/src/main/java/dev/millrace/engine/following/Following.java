@@ -185,7 +185,7 @@ public final class Following implements AutoCloseable {
             dataset.clock,
             dataset.clock::fromWall);
     Skipping skipping =
-        new Skipping(store, applier, delay, core.condition(), storage.lifeCycle()::isLost);
+        new Skipping(store, applier, delay, core.condition(), storage.lifeCycle()::isSound);
     position = new ReplicaPosition(core.condition(), delay, skipping);
     queue =
         new MasterStreamQueue(

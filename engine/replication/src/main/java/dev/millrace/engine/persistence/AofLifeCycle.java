@@ -286,12 +286,12 @@ public final class AofLifeCycle implements AofDurability, ReplyOrder.Aof {
 
   /** Whether a restart would load the AOF, which is being written and needs no repair. */
   public boolean isSound() {
-    return isReadAtStart() && !isFailing() && !isLost();
+    return isReadAtStart() && !isFailing() && !isLost() && !aof.require().checks().needsRepair();
   }
 
-  /** Whether the AOF has failed for good, is being replaced, or lacks a file that a start needs. */
+  /** Whether the AOF has failed for good, or is being replaced. */
   public boolean isLost() {
-    return state != LogState.RUNNING || hasFailed() || aof.require().checks().needsRepair();
+    return state != LogState.RUNNING || hasFailed();
   }
 
   /** Whether the AOF cannot be written. */

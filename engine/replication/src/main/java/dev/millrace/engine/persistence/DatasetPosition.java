@@ -83,9 +83,11 @@ public final class DatasetPosition {
     return Math.min(stream.writesEnd(), offset());
   }
 
-  /** The database that is selected in the stream at {@link #offset}. */
-  int database() {
-    return delayed == null ? stream.databaseAtEnd() : delayed.appliedDatabase();
+  /** The database that is selected at {@link #offset}, or at the end of the stream. */
+  int databaseAt(long offset) {
+    return delayed == null || offset != delayed.appliedOffset()
+        ? stream.databaseAtEnd()
+        : delayed.appliedDatabase();
   }
 
   /**

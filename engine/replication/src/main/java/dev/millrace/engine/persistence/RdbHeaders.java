@@ -54,7 +54,10 @@ final class RdbHeaders {
     // replica and get a partial resync. The resumed stream does not repeat the last SELECT, so the
     // file must supply the database.
     return new RdbHeader.ReplicationPoint(
-        position.history().id().toString(), offset, position.database(), keyspace.hasLocalWrites());
+        position.history().id().toString(),
+        offset,
+        position.databaseAt(offset),
+        keyspace.hasLocalWrites());
   }
 
   private RdbHeader header(RdbHeader.@Nullable ReplicationPoint point, boolean isBase) {

@@ -81,6 +81,9 @@ public final class ReplicationCommands implements CommandGroup {
   private final LongFunction<StreamPosition> position;
   private final CommandHandler otherReplicas;
 
+  /** Counts each REPLICAOF with an address, which cancels a promotion that still waits. */
+  private long masterChoices;
+
   /**
    * Creates the commands.
    *
@@ -380,13 +383,15 @@ public final class ReplicationCommands implements CommandGroup {
     // The rest of a transaction may rely on the new role.
     if (role.isBehindAof() && client.connection() != null && !client.isExecuting()) {
       Waiting waiting = Waiting.begin(replication.clients(), call);
-      ReplicaOf former = role.master();
+      long before = masterChoices;
       role.afterApplyingAof(() -> {
-        // A later REPLICAOF has the last word.
-        if (role.master().equals(former)) {
+        if (masterChoices == before) {
           role.promote();
+          waiting.end(waiter -> waiter.reply().ok());
+        } else {
+          waiting.end(
+              waiter -> waiter.reply().error("ERR a later REPLICAOF has cancelled this one"));
         }
-        waiting.end(waiter -> waiter.reply().ok());
       });
       return;
     }
@@ -409,6 +414,7 @@ public final class ReplicationCommands implements CommandGroup {
       throw INVALID_PORT;
     }
     ReplicaOf master = new ReplicaOf(call.text(1), (int) port);
+    masterChoices++;
     if (role.isReplica() && role.master().equals(master)) {
       call.reply().simple("OK Already connected to specified master");
       return;

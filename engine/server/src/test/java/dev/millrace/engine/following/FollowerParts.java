@@ -144,7 +144,7 @@ public final class FollowerParts implements AutoCloseable {
             millis -> millis);
     position =
         new ReplicaPosition(
-            condition, delay, new Skipping(store, applier, delay, condition, () -> false));
+            condition, delay, new Skipping(store, applier, delay, condition, () -> true));
     queue =
         new MasterStreamQueue(
             link, applier, position, stream, clients, pipes, requests, () -> false, new Unpaced());

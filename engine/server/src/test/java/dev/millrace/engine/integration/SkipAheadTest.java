@@ -145,6 +145,22 @@ class SkipAheadTest {
 
   @Simulated
   @Test
+  void aLaterReplicaofCancelsAPromotionThatWaits() {
+    Outage outage = new Outage();
+    outage.beginToSkip();
+    try (RespClient operator = outage.replica.connect()) {
+      outage.replica.client().text("CLIENT", "PAUSE", 100, "WRITE");
+      operator.send("REPLICAOF", "NO", "ONE");
+      sleepMillis(10);
+      outage.replica.beginToFollow(outage.master.address());
+
+      outage.assertCatchesUpHavingSkipped(0);
+      assertThat(outage.replica.infoField("replication", "role")).isEqualTo("slave");
+    }
+  }
+
+  @Simulated
+  @Test
   void aReplicaThatLosesItsMasterAppliesWhatItHasReceived() {
     Outage outage = new Outage();
     outage.beginToSkip();
@@ -171,7 +187,13 @@ class SkipAheadTest {
 
   @Simulated
   @ParameterizedTest
-  @ValueSource(strings = {"MONITOR", "SUBSCRIBE news", "CONFIG SET repl-skip-replay no"})
+  @ValueSource(
+      strings = {
+        "MONITOR",
+        "SUBSCRIBE news",
+        "CONFIG SET repl-skip-replay no",
+        "CONFIG SET repl-apply-until 1000"
+      })
   void anObstacleThatArisesMeanwhileMakesItExecuteAfterAll(String command) {
     Outage outage = new Outage();
     outage.beginToSkip();

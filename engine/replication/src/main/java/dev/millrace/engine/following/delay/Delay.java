@@ -11,6 +11,7 @@ import dev.millrace.engine.recovery.StreamBatch;
 import dev.millrace.engine.recovery.UnsupportedCommandException;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
@@ -67,9 +68,9 @@ public final class Delay implements AutoCloseable {
     this.fromWall = fromWall;
   }
 
-  /** The delayed applier, or null if commands are applied on arrival. */
+  /** The delayed applier, or null if commands are applied as soon as possible. */
   public @Nullable DelayedApply delayedApply() {
-    return delayedApply;
+    return delayedApply == null || delayedApply.schedule().isImmediate() ? null : delayedApply;
   }
 
   /**
@@ -126,11 +127,7 @@ public final class Delay implements AutoCloseable {
         database,
         ArrivalTimes.of(List.of(), stream.offset(), clock.getAsLong()),
         ApplyLimit.NONE);
-  }
-
-  /** Whether a delay is configured. */
-  public boolean isWanted() {
-    return DelayAtStart.isEnabled(config);
+    Objects.requireNonNull(delayedApply).schedule().makeImmediate();
   }
 
   /** Whether applying has stopped at an error. */
@@ -170,7 +167,7 @@ public final class Delay implements AutoCloseable {
 
   /** Whether {@link #reconfigure} would change anything. */
   public boolean needsReconfigure(boolean mayBegin) {
-    boolean wanted = isWanted();
+    boolean wanted = DelayAtStart.isEnabled(config);
     return delayedApply == null ? wanted && mayBegin : !wanted && delayedApply.isCaughtUp();
   }
 

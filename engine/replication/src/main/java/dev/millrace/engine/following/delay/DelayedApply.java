@@ -152,6 +152,10 @@ public final class DelayedApply implements ApplyControl, DatasetPosition.Applied
     return isCaughtUp() || isAtLimit() || hasFailed();
   }
 
+  ApplySchedule schedule() {
+    return schedule;
+  }
+
   boolean hasFailed() {
     return failure != null;
   }

@@ -151,14 +151,14 @@ public final class MasterStreamQueue implements Slice, AutoCloseable {
     if (unsupported != null) {
       stuckAt(unsupported);
     }
-    updateSkipping();
+    updateSkipping(nowMillis);
     updatePace(nowMillis);
     return more || canContinue();
   }
 
-  private void updateSkipping() {
+  private void updateSkipping(long nowMillis) {
     boolean wasBehind = skipping.state().isBehind();
-    skipping.update();
+    skipping.update(nowMillis);
     MasterLink open = link.get();
     if (wasBehind && open != null) {
       open.acks().skipped(skipping.skippedBytes() - skippedBeforePipe);

@@ -1,6 +1,7 @@
 package dev.millrace.engine.following.queue;
 
 import dev.millrace.backlog.Check;
+import dev.millrace.backlog.Cooldown;
 import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.following.delay.Delay;
 import dev.millrace.engine.following.stream.MasterStream;
@@ -27,6 +28,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class Skipping {
   private static final Logger LOG = LoggerFactory.getLogger(Skipping.class);
+
+  /** For how long a replay waits for an AOF that is full, has failed or is corrupt. */
+  private static final long STALL_MILLIS = 5000;
 
   /** The master's base, which another thread fetches. */
   public interface Base {
@@ -57,30 +61,32 @@ public final class Skipping {
   private final MasterStream applier;
   private final Delay delay;
   private final ReplicaCondition condition;
-  private final BooleanSupplier isAofLost;
+  private final BooleanSupplier isAofSound;
+  private final Cooldown stall = new Cooldown(STALL_MILLIS);
   private final List<Runnable> waiters = new ArrayList<>();
 
   private @Nullable Base base;
   private Standstill standstill = new Standstill(0, 0);
   private long skippedBytes;
+  private long replayedOffset = -1;
 
   /**
    * Begins without a base.
    *
-   * @param isAofLost whether the AOF has failed for good, or has a corrupt file
+   * @param isAofSound whether the AOF is being written, and has no corrupt file
    */
   public Skipping(
       StreamStore store,
       MasterStream applier,
       Delay delay,
       ReplicaCondition condition,
-      BooleanSupplier isAofLost) {
+      BooleanSupplier isAofSound) {
     this.stream = store.stream();
     this.position = store.position();
     this.applier = applier;
     this.delay = delay;
     this.condition = condition;
-    this.isAofLost = isAofLost;
+    this.isAofSound = isAofSound;
   }
 
   public SkipState state() {
@@ -150,11 +156,11 @@ public final class Skipping {
   }
 
   /** Ends the skipping or the replay, if it is due. Call between commands. */
-  public void update() {
+  void update(long nowMillis) {
     if (state() == SkipState.SKIPPING && stream.offset() == base().offset()) {
       swapIfLoaded();
     } else if (state() == SkipState.REPLAYING) {
-      endReplayIfDone();
+      endReplayIfDone(nowMillis);
     }
     if (!waiters.isEmpty() && !state().isBehind()) {
       List<Runnable> due = List.copyOf(waiters);
@@ -179,18 +185,27 @@ public final class Skipping {
     LOG.info("The master's base has replaced the dataset, so {} bytes were not executed", bytes);
   }
 
-  private void endReplayIfDone() {
-    if (!delay.isWanted()) {
-      if (!delay.isCaughtUp() && !delay.hasFailed() && !isAofLost.getAsBoolean()) {
+  private void endReplayIfDone(long nowMillis) {
+    if (position.offset() != replayedOffset) {
+      replayedOffset = position.offset();
+      stall.start(nowMillis);
+    }
+    if (!delay.isCaughtUp()) {
+      if (!delay.hasFailed() && (isAofSound.getAsBoolean() || !stall.isOver(nowMillis))) {
         return;
       }
-      if (!delay.isCaughtUp()) {
-        LOG.error("The AOF cannot supply the writes that were skipped, so a full sync follows");
-        condition.diverged();
-      }
-      delay.end();
+      LOG.error("The AOF cannot supply the writes that were skipped, so a full sync follows");
+      condition.diverged();
     }
+    delay.end();
+    replayedOffset = -1;
     change(SkipState.REPLAYING, SkipState.NONE);
+  }
+
+  /** Ends an attempt whose master has no base that would pay. */
+  public void decline() {
+    base().cancel();
+    change(SkipState.ASKING, SkipState.NONE);
   }
 
   /** Gives up the base, unless it has become the dataset. */
@@ -200,9 +215,7 @@ public final class Skipping {
       return;
     }
     base().cancel();
-    if (from != SkipState.ASKING) {
-      LOG.info("Executing the stream instead of loading the master's base, because {}", reason);
-    }
+    LOG.info("Executing the stream instead of loading the master's base: {}", reason);
     position.setDelayed(null);
     boolean hasSkipped = from == SkipState.SKIPPING && standstill.appliedOffset < stream.offset();
     change(from, hasSkipped ? SkipState.REPLAYING : SkipState.NONE);

@@ -73,6 +73,7 @@ final class BaseFetch {
   private volatile @Nullable BaseOffer offer;
   private volatile @Nullable RdbLoad loaded;
   private volatile @Nullable String failure;
+  private volatile long loadedBytes;
 
   private long nextMemoryCheck;
 
@@ -118,6 +119,10 @@ final class BaseFetch {
   /** Why the thread has ended early; null if the master had no base, or it was cancelled. */
   @Nullable String failure() {
     return failure;
+  }
+
+  long loadedBytes() {
+    return loadedBytes;
   }
 
   void want() {
@@ -176,6 +181,9 @@ final class BaseFetch {
       offer =
           BaseOffer.parse(master.request("REPLCONF", BaseOffer.DESCRIBE, Long.toString(ownOffset)));
       if (offer != null) {
+        if (!room.fits(offer().bytes() * FullSyncConditions.MEMORY_PER_RDB_BYTE)) {
+          throw new IOException("there is not enough memory for two datasets");
+        }
         enter(Step.OFFERED);
         await(() -> step == Step.WANTED);
         fetch(master, offer());
@@ -188,9 +196,6 @@ final class BaseFetch {
   }
 
   private void fetch(MasterConnection master, BaseOffer base) throws IOException {
-    if (!room.fits(base.bytes() * FullSyncConditions.MEMORY_PER_RDB_BYTE)) {
-      throw new IOException("there is not enough memory for two datasets");
-    }
     String sent = master.request("PSYNC", "?", Long.toString(base.offset() + 1), BaseOffer.SEND);
     String checksum = base.equals(BaseOffer.parse(sent)) ? master.line() : "";
     if (!SegmentProtocol.isChecksum(checksum)) {
@@ -200,7 +205,7 @@ final class BaseFetch {
       try (RdbLoad load = loads.apply(base.bytes())) {
         enter(Step.RECEIVING);
         load.loader.ofStoredBase();
-        load.read(new Download(master, base.bytes(), draft), this::checkMemory, this::disconnect);
+        load.read(new Download(master, base.bytes(), draft), this::progressed, this::disconnect);
         if (draft.crc32c() != SegmentProtocol.parseChecksum(checksum)) {
           throw new IOException("the base has arrived with a wrong checksum");
         }
@@ -218,8 +223,9 @@ final class BaseFetch {
     }
   }
 
-  private void checkMemory(long bytes) throws IOException {
+  private void progressed(long bytes) throws IOException {
     requireNotCancelled();
+    loadedBytes = bytes;
     if (bytes >= nextMemoryCheck) {
       nextMemoryCheck = bytes + SecondDatasetRoom.CHECK_INTERVAL_BYTES;
       if (!room.hasRoomLeft()) {

@@ -262,7 +262,7 @@ final class FullSync implements MasterLink.Copy {
             offer.offset(),
             RdbAux.selectedDatabase(auxFields),
             history,
-            link.isWithoutDataset()));
+            auxFields.containsKey(RdbHeader.ReplicationPoint.SYNC_LESS)));
     link.fullSynced(auxFields);
     OldRedis.warnIfWriterOf(auxFields);
     room.onLoadSucceeded();

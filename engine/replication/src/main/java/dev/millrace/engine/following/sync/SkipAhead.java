@@ -38,8 +38,13 @@ public final class SkipAhead {
   /** For how long the replay is measured, before the base is asked for and while it arrives. */
   private static final long MEASURE_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
 
+  /** A base loads slowly until the JIT compiler has done its work. */
+  private static final long PROBE_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+
   private static final long ASK_AGAIN_MILLIS = 1000;
-  private static final long RETRY_MILLIS = 30_000;
+
+  /** Long, because each attempt may cancel a rewrite. A new connection tries at once. */
+  private static final long RETRY_MILLIS = 600_000;
 
   private final Environment environment;
   private final Config config;
@@ -87,6 +92,7 @@ public final class SkipAhead {
     link = master == StreamPace.Master.MILLRACE ? from : null;
     meter.restart(environment.nanoTime());
     sinceAsked.cancel();
+    sinceFailure.cancel();
     if (isForced() && lagBytes() > 0) {
       ask(meter.read(environment.nanoTime()));
     }
@@ -164,6 +170,7 @@ public final class SkipAhead {
     private final BaseFetch fetch;
     private boolean isCancelled;
     private boolean isProbing;
+    private long loadedBeforeProbe;
 
     Attempt(MasterLink from, SegmentedLog log, ReplayMeter.Reading replay) {
       this.from = from;
@@ -206,8 +213,12 @@ public final class SkipAhead {
       if (skipping.state() == SkipState.ASKING) {
         long streamBytes = base.offset() - streamOffset();
         boolean pays = isForced() || SkipRule.pays(replay, streamBytes, base.bytes());
-        if (streamBytes <= 0 || !pays || !SkipObstacles.fitsOnDisk(log, base)) {
-          skipping.cancel("it does not pay");
+        if (streamBytes <= 0 || !pays) {
+          skipping.decline();
+          return;
+        }
+        if (!SkipObstacles.fitsOnDisk(log, base)) {
+          fail("the disk has too little room");
           return;
         }
         skipping.load();
@@ -219,7 +230,7 @@ public final class SkipAhead {
       }
     }
 
-    /** Skips only if the executor still has work while the base shares the link. */
+    /** Skips only if the base arrives fast enough, and the executor still has work meanwhile. */
     private void probe(BaseFetch.Step step) {
       long nowNanos = environment.nanoTime();
       ReplayMeter.Reading beside = meter.read(nowNanos);
@@ -231,15 +242,24 @@ public final class SkipAhead {
         skipping.skip();
       } else if (!isProbing) {
         isProbing = true;
+        loadedBeforeProbe = fetch.loadedBytes();
         meter.restart(nowNanos);
       } else if (beside.elapsedNanos() >= MEASURE_NANOS) {
-        if (SkipRule.isLimitedByExecuting(beside)) {
+        long loaded = fetch.loadedBytes();
+        double rate = (loaded - loadedBeforeProbe) * 1e9 / beside.elapsedNanos();
+        if (SkipRule.isLimitedByExecuting(beside)
+            && SkipRule.pays(
+                replay, offset() - streamOffset(), fetch.offer().bytes() - loaded, rate)) {
           skipping.skip();
-        } else {
-          sinceFailure.start(environment.monotonicMillis());
-          skipping.cancel("the link or the disk is too slow for it to pay");
+        } else if (beside.elapsedNanos() >= PROBE_NANOS_MAX) {
+          fail("it arrives too slowly to pay");
         }
       }
+    }
+
+    private void fail(String reason) {
+      sinceFailure.start(environment.monotonicMillis());
+      skipping.cancel(reason);
     }
 
     private void ended() {
@@ -257,8 +277,10 @@ public final class SkipAhead {
         if (failure != null) {
           LOG.warn("The master's base has not joined the AOF, which stays valid: {}", failure);
         }
-      } else {
-        skipping.cancel(failure == null ? "the master has none" : failure);
+      } else if (failure != null) {
+        skipping.cancel(failure);
+      } else if (skipping.state() == SkipState.ASKING) {
+        skipping.decline();
       }
     }
 

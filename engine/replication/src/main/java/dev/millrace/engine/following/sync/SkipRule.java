@@ -30,13 +30,18 @@ final class SkipRule {
    * @param streamBytes how much of the stream the base replaces
    */
   static boolean pays(Reading replay, long streamBytes, long baseBytes) {
+    return pays(replay, streamBytes, baseBytes, LOADED_BYTES_PER_SECOND);
+  }
+
+  /** The same, once the rate at which the base arrives has been measured. */
+  static boolean pays(Reading replay, long streamBytes, long baseBytes, double baseBytesPerSecond) {
     if (!isLimitedByExecuting(replay)) {
       return false;
     }
     double executing = replay.elapsedNanos() / SECOND_NANOS * streamBytes / replay.bytes();
     // The two overlap.
     double skipping =
-        Math.max(streamBytes / RECEIVED_BYTES_PER_SECOND, baseBytes / LOADED_BYTES_PER_SECOND);
+        Math.max(streamBytes / RECEIVED_BYTES_PER_SECOND, baseBytes / baseBytesPerSecond);
     return skipping <= executing / 2 && executing - skipping > SAVED_SECONDS_MIN;
   }
 }

@@ -3,12 +3,20 @@ package dev.millrace.engine.following.sync;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.following.queue.ReplayMeter.Reading;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class SkipRuleTest {
   private static final long MB = 1_000_000;
   private static final long PERCENT_NANOS = 10_000_000;
+
+  @Test
+  void aLargeBaseDoesNotPayOnALinkThatIsLittleFasterThanTheExecutor() {
+    Reading second = new Reading(12 * MB, 100 * PERCENT_NANOS, 100 * PERCENT_NANOS);
+    assertThat(SkipRule.pays(second, 300 * MB, 1000 * MB, 8 * MB)).isFalse();
+    assertThat(SkipRule.pays(second, 300 * MB, 1000 * MB, 100 * MB)).isTrue();
+  }
 
   @ParameterizedTest(name = "{0}")
   @CsvSource({
