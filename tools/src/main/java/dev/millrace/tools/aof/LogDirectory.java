@@ -2,6 +2,7 @@ package dev.millrace.tools.aof;
 
 import dev.millrace.aof.LogOptions;
 import dev.millrace.aof.files.FileSegmentStore;
+import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.ledger.CorruptLedgerException;
@@ -158,7 +159,12 @@ record LogDirectory(Path path, FileSegmentStore store, LogOptions options) {
   /** The end offset of the AOF, including any torn tail. */
   long end() throws IOException {
     List<LogInspector.SegmentReport> segments = inspector(readLedger()).segments();
-    return segments.isEmpty() ? 0 : segments.getLast().segment().range().end();
+    Manifest manifest = manifest();
+    BaseName base = manifest == null ? null : manifest.base();
+    // All segments after the base may be missing.
+    return Math.max(
+        base == null ? 0 : base.offset(),
+        segments.isEmpty() ? 0 : segments.getLast().segment().range().end());
   }
 
   /** The offset that the stream had reached at the given time. */

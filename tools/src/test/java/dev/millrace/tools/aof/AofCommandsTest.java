@@ -253,6 +253,16 @@ class AofCommandsTest {
   }
 
   @Test
+  void truncateShouldKeepABaseWhoseSegmentsAreAllMissing() throws IOException {
+    for (String segment : segments()) {
+      Files.delete(log.resolve(segment));
+    }
+    String offset = base().replaceAll("\\D", "");
+    assertThat(CommandLineRun.of("aof", "truncate", data, offset).status()).isZero();
+    assertThat(CommandLineRun.of("aof", "verify", data).status()).isZero();
+  }
+
+  @Test
   void shouldNotReportATornTailAsCorruption() throws IOException {
     String last = segments().getLast();
     long end = startOf(last) + Files.size(log.resolve(last));
