@@ -82,8 +82,17 @@ class PacedCatchUpTest {
 
   private static void assertTakesABurstIntoMemory(SimulatedServer master, SimulatedServer replica) {
     write(master, 4);
-    assertThat(master.client().text("WAIT", 1, 0)).isEqualTo("1");
+    assertAcknowledgesAtOnce(master);
     assertThat(backlog(replica)).isGreaterThan(2 * MB);
+  }
+
+  /** WAIT asks a delayed replica too, but does not count it. */
+  private static void assertAcknowledgesAtOnce(SimulatedServer master) {
+    long written = master.offset();
+    master.client().text("WAIT", 1, 500);
+    String replica = master.infoField("replication", "slave0");
+    assertThat(Long.parseLong(replica.replaceAll(".*,offset=(\\d+),.*", "$1")))
+        .isGreaterThanOrEqualTo(written);
   }
 
   @ParameterizedTest
@@ -297,7 +306,7 @@ class PacedCatchUpTest {
       long resyncs = resets;
       eventually(() -> master.infoNumber("stats", "sync_partial_ok") == resyncs);
       write(master, 1);
-      assertThat(master.client().text("WAIT", 1, 500)).isEqualTo("1");
+      assertAcknowledgesAtOnce(master);
     }
   }
 

@@ -128,6 +128,12 @@ class SkipAheadTest {
         .containsEntry("slave_priority", "0");
     assertThat(outage.master.infoField("replication", "slave0"))
         .contains("offset=" + outage.leftAt + ",");
+    assertThat(
+            outage
+                .master
+                .client()
+                .wire("FAILOVER", "TO", outage.replica.address(), 6379, "FORCE", "TIMEOUT", 100))
+        .startsWith("-ERR");
   }
 
   @Simulated

@@ -220,6 +220,7 @@ public final class Skipping {
     boolean hasSkipped = from == SkipState.SKIPPING && standstill.appliedOffset < stream.offset();
     change(from, hasSkipped ? SkipState.REPLAYING : SkipState.NONE);
     if (hasSkipped) {
+      LOG.info("The writes that were skipped are now applied from the AOF, without a delay");
       delay.replayFrom(standstill.appliedOffset, standstill.appliedDatabase);
     } else if (from == SkipState.SKIPPING) {
       // A SELECT may have run whose transaction was then refused.

@@ -265,7 +265,10 @@ final class Watcher {
         // This suspends other checks, so the server's word for it is not enough.
         member.require(
             member.events.since(member.startedNanos(), FULL_SYNC, ROLE_CHANGE)
-                || member.hasLogged("rolling back"),
+                || member.hasLogged("rolling back")
+                || (member.hasLogged("The AOF cannot supply the writes that were skipped")
+                    && member.events.since(
+                        member.startedNanos(), FILE_REMOVED, CORRUPTION, FAILING_DISK, TIGHT_DISK)),
             "distrusts its dataset without a full sync, a rollback or a promotion");
       }
       String id = position.history().id().hex();
