@@ -41,7 +41,7 @@ class ProductionPageTest {
   ProductionPageTest() throws IOException {
     page = Files.readString(Path.of("..", "..", "docs", "production.md"));
     dataset = example("dataset", "GB") * GB / SCALE;
-    outageBytes = example("write rate", "MB/s") * MB * example("outage", "hour") * 3600 / SCALE;
+    outageBytes = example("peak writes", "MB/s") * MB * example("outage", "hour") * 3600 / SCALE;
     retention = example("retention", "GB") * GB / SCALE;
     volume = example("volume", "GB") * GB / SCALE;
   }
@@ -49,7 +49,7 @@ class ProductionPageTest {
   @Test
   void aReplicaShouldResumeAfterTheOutageAndTheFilesShouldFitTheVolume() {
     assertThat(page)
-        .contains("retention = write rate × outage + dataset")
+        .contains("retention = peak writes + dataset")
         .contains("volume    = 2 × (retention + dataset)");
     assertThat(retention - (outageBytes + dataset)).isBetween(0L, GB / SCALE);
     assertThat(volume).isEqualTo(2 * (retention + dataset));
@@ -139,7 +139,7 @@ class ProductionPageTest {
   }
 
   private long example(String term, String unit) {
-    return Long.parseLong(find("\n\\| " + term + " \\|.*\\| (\\d+) " + unit + " \\|"));
+    return Long.parseLong(find("\n\\| " + term + " \\|.*?\\b(\\d+) " + unit + " \\|"));
   }
 
   private String find(String pattern) {

@@ -192,10 +192,12 @@ class RestartTest {
     server.disk.fillUpTo(0);
     server.client().text("CONFIG", "SET", "appendonly", "yes");
     sleepMillis(5000);
-    assertThat(server.infoNumber("persistence", "aof_rewrite_in_progress")).isOne();
+    assertThat(server.info("persistence"))
+        .containsEntry("aof_rewrite_in_progress", "0")
+        .containsEntry("aof_rewrite_scheduled", "1");
 
     server.disk.freeForeignSpace();
-    eventually(() -> server.infoNumber("persistence", "aof_rewrite_in_progress") == 0);
+    eventually(() -> server.infoNumber("persistence", "aof_crash_safe") == 1);
     server.kill();
     server.restart("appendonly yes");
 

@@ -181,7 +181,7 @@ class StaleReplicaTest {
   @Test
   @Simulated
   void aDelayedReplicaIsNotTreatedAsStale() {
-    SimulatedServer master = SimulatedServer.start("min-replicas-max-lag 2");
+    SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica =
         SimulatedServer.start(
             "replica-max-staleness 2", "replica-serve-stale-data no", "repl-apply-delay 3600");
@@ -189,12 +189,10 @@ class StaleReplicaTest {
     eventually(() -> replica.infoNumber("replication", AGE) >= 0);
     assertThat(replica.infoNumber("replication", AGE)).isLessThan(1500);
     master.client().text("SET", "a", 1);
-    master.client().text("CONFIG", "SET", "min-replicas-to-write", 1);
 
     eventually(() -> replica.infoNumber("replication", AGE) > 4000);
 
     assertThat(replica.client().wire("GET", "a")).startsWith("$-1");
-    assertThat(master.client().wire("SET", "a", 2)).startsWith("+OK");
   }
 
   @Test

@@ -195,7 +195,14 @@ class ShutdownTest {
       Path away = Files.move(server.directory(), Path.of(server.directory() + ".away"));
       Files.createFile(server.directory());
       Signals.thaw(server.processId());
-      await().until(() -> server.client().wire("SET", "k", new byte[5000]).startsWith("-MISCONF"));
+      await()
+          .until(() -> {
+            // The write that finds the failure gets no reply.
+            try (RespClient writer = server.connect()) {
+              writer.send("SET", "k", new byte[5000]);
+            }
+            return server.infoField("persistence", "aof_last_write_status").equals("err");
+          });
       assertThat(server.client().wire("SHUTDOWN")).isEqualTo(FAILED);
       Files.delete(server.directory());
       Files.move(away, server.directory());

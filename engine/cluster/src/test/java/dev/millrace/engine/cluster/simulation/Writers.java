@@ -203,8 +203,10 @@ final class Writers implements Member.Observer {
     private boolean becomesSafe(RespClient open) throws IOException {
       long replicas = replicas();
       String id = node.id();
-      return replicas == 0
-          || (cluster.where(other -> other.saved().row(id).hasFailed()).isEmpty()
+      // A master that has been deposed since the write has no replicas either.
+      return (replicas == 0 && node.self().isMaster())
+          || (replicas > 0
+              && cluster.where(other -> other.saved().row(id).hasFailed()).isEmpty()
               && open.call("WAIT", Long.toString(replicas), "300")
                   instanceof Reply.Number(long count)
               && count >= Math.max(replicas, replicas()));
