@@ -4,7 +4,6 @@ import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.cluster.migration.Copies;
 import dev.millrace.engine.cluster.state.RecordStore;
 import dev.millrace.engine.command.SlotRecordPing;
-import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.replication.ReplicaLinks;
 import java.util.BitSet;
@@ -42,21 +41,14 @@ final class StreamRecords implements RecordStore {
 
   @Override
   public boolean endsUnder(String replicationId) {
-    return reaches(replicationId, server.replication().offset());
+    ReplicationId id = ReplicationId.tryParse(replicationId);
+    long offset = Math.max(0, server.replication().offset() - SELECTS_BYTES);
+    return id != null && server.replication().history().covers(id, offset);
   }
 
   @Override
-  public boolean endsWithRecordAfter(String replicationId) {
-    int pingBytes = ReplicationStream.pingBytes(SlotRecordPing.argument(latest()));
-    return !latest().isEmpty()
-        && !latest().contains(replicationId)
-        && reaches(replicationId, server.replication().offset() - pingBytes);
-  }
-
-  private boolean reaches(String replicationId, long offset) {
-    ReplicationId id = ReplicationId.tryParse(replicationId);
-    return id != null
-        && server.replication().history().covers(id, Math.max(0, offset - SELECTS_BYTES));
+  public boolean endsUnderSentKeys() {
+    return endsUnder(server.keyspace().shardState().sentKeys().split(" ", 2)[0]);
   }
 
   @Override

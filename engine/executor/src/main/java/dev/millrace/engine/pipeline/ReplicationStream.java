@@ -254,11 +254,6 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     appendNeutral(pingHead(argument), argument, LINE_END);
   }
 
-  /** The length of {@link #ping(byte[])} in the stream. */
-  public static int pingBytes(byte[] argument) {
-    return pingHead(argument).length + argument.length + LINE_END.length;
-  }
-
   private static byte[] pingHead(byte[] argument) {
     return ("*2\r\n$4\r\nPING\r\n$" + argument.length + "\r\n").getBytes(StandardCharsets.US_ASCII);
   }

@@ -55,13 +55,17 @@ public final class UnsettledKeys implements SentKeys {
   /**
    * Takes over the keys of the former leader.
    *
-   * @param adoption adopts the slot record, which must come first in the stream
+   * @param adoption adopts the slot record and appends it
    */
   public void elected(Runnable adoption) {
     String text = server.keyspace().shardState().sentKeys();
     String[] words = text.split(" ", -1);
     // A leader that has not repeated the list may have moved its keys since.
-    boolean isCurrent = stream.endsUnder(words[0]) || stream.endsWithRecordAfter(words[0]);
+    boolean isCurrent = stream.endsUnderSentKeys();
+    if (isCurrent) {
+      // Before the record, so that the list stays current wherever a crash ends the stream.
+      commit(stream.replicationId() + text.substring(words[0].length()));
+    }
     adoption.run();
     bySlot.clear();
     for (int i = 1; i < words.length; i++) {
@@ -144,7 +148,10 @@ public final class UnsettledKeys implements SentKeys {
     StringBuilder words = new StringBuilder();
     bySlot.forEach((slot, names) -> names.forEach(name -> words.append(word(slot, SENT, name))));
     words.append(acknowledged);
-    String text = words.isEmpty() ? "" : stream.replicationId() + words;
+    commit(words.isEmpty() ? "" : stream.replicationId() + words);
+  }
+
+  private void commit(String text) {
     server.replication().pingNow(SlotRecordPing.sentKeysArgument(text));
     server.keyspace().shardState(server.keyspace().shardState().withSentKeys(text));
   }

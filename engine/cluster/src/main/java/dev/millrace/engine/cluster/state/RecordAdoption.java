@@ -66,7 +66,7 @@ public final class RecordAdoption {
       }
     }
     known.isFileOfEarlierRelease = false;
-    // The record comes first in the stream, so that a successor can tell that this leader kept one.
+    // The record precedes all writes, so that a successor can tell that this leader kept one.
     keeper.changed();
     keeper.endOfRound();
     known.stored.store().loadCopies(known.self().slots);
@@ -77,7 +77,8 @@ public final class RecordAdoption {
     boolean isOwn = record.author().equals(self.id());
     // An earlier release keeps no record. As a leader it leaves later commands in the stream, or,
     // if it had no follower and moved only empty slots, at least its own nodes.conf.
-    if (!known.stored.store().endsUnder(record.replicationId())
+    RecordStore store = known.stored.store();
+    if (!(store.endsUnder(record.replicationId()) || store.endsUnderSentKeys())
         || (isOwn && known.isFileOfEarlierRelease)) {
       return false;
     }

@@ -14,10 +14,10 @@ public interface RecordStore {
   boolean endsUnder(String replicationId);
 
   /**
-   * Whether all that was written under a later replication ID is the record with which the next
-   * leader began. That leader has then served nothing.
+   * Whether the stream ends under the leader that has listed the sent keys last. That leader has
+   * written the latest record, or has adopted it and served nothing yet.
    */
-  boolean endsWithRecordAfter(String replicationId);
+  boolean endsUnderSentKeys();
 
   /** Whether the stream may grow. It may not while the server shuts down. */
   boolean isWritable();
