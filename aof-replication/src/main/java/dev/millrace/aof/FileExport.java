@@ -1,7 +1,6 @@
 package dev.millrace.aof;
 
 import java.io.IOException;
-import org.jspecify.annotations.Nullable;
 
 /** A file of the AOF that another server fetches. It is readable once it is verified (law L8). */
 public interface FileExport extends AutoCloseable {
@@ -14,10 +13,8 @@ public interface FileExport extends AutoCloseable {
   /** The checksum of the plain bytes. */
   int crc32c();
 
-  /** The bytes that {@link #advance} has not passed yet; null if there are none. */
-  @Nullable SegmentPiece rest();
-
-  void advance(long bytes);
+  /** The bytes to send, once they are verified. */
+  SegmentPiece content();
 
   /** Throws if retention needs the space. */
   void requireHeld() throws IOException;

@@ -27,7 +27,6 @@ public final class SegmentExport implements FileExport {
   private @Nullable SegmentFile file;
   private long summedBytes;
   private int crc32c;
-  private long position;
 
   private SegmentExport(SegmentedLog log, Pin pin, Segment segment, long end) {
     this.log = log;
@@ -107,15 +106,9 @@ public final class SegmentExport implements FileExport {
   }
 
   @Override
-  public @Nullable SegmentPiece rest() {
+  public SegmentPiece content() {
     SegmentFile verified = Check.present(file, "the file of a verified segment");
-    long bytes = offer.storedBytes() - position;
-    return bytes == 0 ? null : new SegmentPiece(verified, position, bytes, offer.start());
-  }
-
-  @Override
-  public void advance(long bytes) {
-    position += bytes;
+    return new SegmentPiece(verified, 0, offer.storedBytes(), offer.start());
   }
 
   /** The segment before this one is probably asked for next. */

@@ -15,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -70,15 +71,15 @@ class SegmentImportTest {
       do {
         read = export.verifyStep();
       } while (read > 0);
+      AtomicLong position = new AtomicLong();
       target
           .receive(
               export.offer(),
               export.crc32c() + checksumError,
               bytesMax -> {
-                SegmentPiece rest = Check.present(export.rest(), "more bytes");
                 ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(bytesMax, 1000));
-                assertThat(rest.file().readFully(bytes, rest.filePosition())).isTrue();
-                export.advance(bytes.position());
+                assertThat(export.content().file().readFully(bytes, position.get())).isTrue();
+                position.addAndGet(bytes.position());
                 return bytes.flip();
               })
           .run();

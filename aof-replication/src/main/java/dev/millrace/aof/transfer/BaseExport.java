@@ -24,7 +24,6 @@ public final class BaseExport implements FileExport {
 
   // Null until the base is verified.
   private @Nullable SegmentFile file;
-  private long position;
 
   private BaseExport(SegmentedLog log, BaseInfo base, int crc32c, Pin pin) {
     this.log = log;
@@ -78,15 +77,9 @@ public final class BaseExport implements FileExport {
   }
 
   @Override
-  public @Nullable SegmentPiece rest() {
+  public SegmentPiece content() {
     SegmentFile verified = Check.present(file, "the file of a verified base");
-    long bytes = base.bytes() - position;
-    return bytes == 0 ? null : new SegmentPiece(verified, position, bytes, base.offset());
-  }
-
-  @Override
-  public void advance(long bytes) {
-    position += bytes;
+    return new SegmentPiece(verified, 0, base.bytes(), base.offset());
   }
 
   @Override

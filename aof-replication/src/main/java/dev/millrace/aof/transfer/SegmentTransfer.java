@@ -52,6 +52,7 @@ public final class SegmentTransfer implements TurnTaker {
   private long keepaliveNanos;
   private final long timesUpTo;
   private long timesFrom;
+  private long sentBytes;
 
   /**
    * Takes ownership of {@code export}.
@@ -83,7 +84,8 @@ public final class SegmentTransfer implements TurnTaker {
       BaseExport base,
       TransferThreads threads,
       ReplicationCounters counters) {
-    this(receiver, log, base, "+" + base.offer().text() + "\r\n", 0, -1, threads, counters);
+    // A base has no write times, so their range is empty.
+    this(receiver, log, base, "+" + base.offer().text() + "\r\n", 1, 0, threads, counters);
   }
 
   private SegmentTransfer(
@@ -172,17 +174,21 @@ public final class SegmentTransfer implements TurnTaker {
   }
 
   private Stage send(TransferSocket out) throws IOException {
-    SegmentPiece rest = export.rest();
-    if (rest == null) {
+    SegmentPiece all = export.content();
+    if (sentBytes == all.bytes()) {
       return Stage.PREPARING;
     }
-    export.advance(out.sendSome(rest));
+    sentBytes +=
+        out.sendSome(
+            new SegmentPiece(all.file(), sentBytes, all.bytes() - sentBytes, all.offset()));
     return Stage.BYTES;
   }
 
   private Stage sendTimes(TransferSocket out) throws IOException {
     List<TimeMark> marks =
-        log.isInMemory() || timesUpTo < 0 ? List.of() : receiver.times(timesFrom, MARKS_PER_TURN);
+        log.isInMemory() || timesUpTo < timesFrom
+            ? List.of()
+            : receiver.times(timesFrom, MARKS_PER_TURN);
     boolean isLast = marks.size() < MARKS_PER_TURN || marks.getLast().offset() > timesUpTo;
     // The last offset of a page may have more marks, so the next page begins with it.
     long upTo = isLast ? timesUpTo : Math.max(timesFrom, marks.getLast().offset() - 1);
