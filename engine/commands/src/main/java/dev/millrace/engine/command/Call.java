@@ -461,6 +461,11 @@ public final class Call {
     return waiters;
   }
 
+  /** Counts changes that no command has made, so that the save points notice them. */
+  public void changedWithoutCommand(long count) {
+    changesTotal += count;
+  }
+
   /** The number of dataset changes since startup, for INFO's rdb_changes_since_last_save. */
   public long changesTotal() {
     return changesTotal;

@@ -80,11 +80,14 @@ class SkipAheadTest {
     Outage outage = new Outage();
     SimulatedServer replica = outage.replica;
     replica.client().text("CONFIG", "RESETSTAT");
+    replica.client().text("SAVE");
     replica.follow(outage.master);
 
     outage.assertCatchesUpHavingSkipped(outage.baseAt - outage.leftAt);
     assertThat(replica.client().text("INFO", "commandstats")).doesNotContain("cmdstat_set:");
     assertThat(replica.client().text("FCALL_RO", "seven", 0)).isEqualTo("7");
+    assertThat(replica.infoNumber("persistence", "rdb_changes_since_last_save"))
+        .isGreaterThanOrEqualTo(Long.parseLong(replica.client().text("DBSIZE")));
     assertThat(replica.logDirectory().resolve("base-" + outage.baseAt + ".rdb")).exists();
     eventually(() ->
         outage

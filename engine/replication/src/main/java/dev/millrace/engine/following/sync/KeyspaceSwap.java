@@ -75,6 +75,11 @@ public final class KeyspaceSwap {
     stream.publish();
   }
 
+  /** Makes the save points count every key as changed. */
+  void countAsChanged() {
+    dataset.call.changedWithoutCommand(Math.max(1, dataset.keyspace.size()));
+  }
+
   /**
    * Swaps the live dataset with the incoming one.
    *

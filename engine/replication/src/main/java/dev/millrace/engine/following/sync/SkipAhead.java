@@ -308,6 +308,7 @@ public final class SkipAhead {
       refusal = refusal != null ? refusal : datasets.checkLibraries(base.libraries);
       if (refusal == null) {
         datasets.exchange(base.dataset, base.libraries);
+        datasets.countAsChanged();
         fetch.swapped();
       } else {
         sinceFailure.start(environment.monotonicMillis());
