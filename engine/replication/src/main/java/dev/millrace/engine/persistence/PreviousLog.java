@@ -5,6 +5,7 @@ import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.backlog.Environment;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -53,9 +54,11 @@ public final class PreviousLog {
   /** Goes by the kernel's list, because a bind mount may have the device of its parent. */
   private static boolean isMountPoint(Path directory) {
     try {
-      String listed = directory.toRealPath().toString().replace(" ", "\\040");
-      return Files.readAllLines(Path.of("/proc/self/mountinfo")).stream()
-          .anyMatch(line -> line.split(" ", -1)[4].equals(listed));
+      String path = directory.toRealPath().toString();
+      // Other mounts may have names that are not UTF-8, on which readAllLines would fail.
+      return new String(Files.readAllBytes(Path.of("/proc/self/mountinfo")), StandardCharsets.UTF_8)
+          .lines()
+          .anyMatch(line -> line.split(" ", -1)[4].translateEscapes().equals(path));
     } catch (IOException | UnsupportedOperationException unknown) {
       return false;
     }
