@@ -149,7 +149,10 @@ final class ReplicaRole implements Role {
     settings.replicaof.value(ReplicaOf.NO_ONE);
     stream.becomeMaster();
     listeners.roleChanged().run();
-    LOG.info("MASTER MODE enabled at offset {}: {}", stream.end(), stream.history());
+    LOG.info(
+        "MASTER MODE enabled at offset {}, with the replication ID {}",
+        stream.end(),
+        stream.history().id());
   }
 
   @Override
@@ -171,7 +174,10 @@ final class ReplicaRole implements Role {
   @Override
   public void startNewHistory() {
     stream.startNewHistory();
-    LOG.info("Starting a new replication history at offset {}: {}", stream.end(), stream.history());
+    LOG.info(
+        "Starting a new replication history at offset {}, with the ID {}",
+        stream.end(),
+        stream.history().id());
   }
 
   /** Closes the link, if any, at shutdown. Must not be called on the executor thread. */
