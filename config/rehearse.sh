@@ -16,22 +16,28 @@ encode() {
 # How long a slow or busy machine may take for each step.
 patience_seconds=300
 
+# send FILE PORT: sends requests that end with QUIT, and waits for the last reply.
+send() {
+  local reader
+  exec 3<>"/dev/tcp/127.0.0.1/$2" || return 1
+  timeout "$patience_seconds" cat <&3 >/dev/null &
+  reader=$!
+  timeout "$patience_seconds" cat "$1" >&3 || return 1
+  wait "$reader" || return 1
+  exec 3>&-
+}
+
 # rehearse LINES DIRECTORY PORT: sends a server a mix of commands with a replica attached, then requests
 # a partial resync from an offset that is only on disk. Fails unless all of that has happened.
 rehearse() {
-  local lines=$1 round reader id offset
+  local lines=$1 round id offset
   {
     cat "$lines/once.txt"
     awk '{ line[NR] = $0 } END { for (i = 0; i < 1500; i++) for (j = 1; j <= NR; j++) print line[j] }' "$lines/often.txt"
     echo QUIT
   } | encode >"$2/requests" || return 1
   for round in 1 2; do
-    exec 3<>"/dev/tcp/127.0.0.1/$3" || return 1
-    timeout "$patience_seconds" cat <&3 >/dev/null &
-    reader=$!
-    timeout "$patience_seconds" cat "$2/requests" >&3 || return 1
-    wait "$reader" || return 1
-    exec 3>&-
+    send "$2/requests" "$3" || return 1
     if [ "$round" = 1 ]; then
       ask_to_follow "$3" '? -1' || return 1
       # A master sends empty lines while it prepares a full sync.
@@ -74,8 +80,10 @@ unused_port() {
 
 # run_server CLIENT SERVER_COMMAND …: starts a server in a temporary directory, calls `CLIENT DIRECTORY PORT` once it is
 # ready, and stops it. Fails unless the client succeeds and the server exits with status 0, and then prints the server log's end.
+# The server starts on the AOF in $first_aof, if that is set.
 run_server() (
   scratch=$(mktemp -d) || exit 1
+  [ -z "${first_aof:-}" ] || mv "$first_aof" "$scratch/appendonlydir"
   port=$(unused_port)
   "${@:2}" --port "$port" --bind 127.0.0.1 --dir "$scratch" >"$scratch/log" 2>&1 9>&- &
   server=$!
@@ -117,14 +125,29 @@ keep_cache() {
   return "$status"
 }
 
-# make_cache LINES JAVA FLAGS LIB CACHE: runs a server once under load. Later starts take a third of the time, and the
-# first snapshot, the first replica and the first resync from disk find their classes ready.
+# make_cache LINES JAVA FLAGS LIB CACHE: restarts a server as a replica, promotes it and puts it under load. Later starts take a
+# third of the time, and a catch-up, the first snapshot, the first replica and the first resync from disk find their classes ready.
 make_cache() {
   local training_lines=$1 program=(-cp "$4/*" dev.millrace.engine.server.MillraceServer)
-  load() { rehearse "$training_lines" "$@"; }
-  train() { run_server load "$@" "${program[@]}" --repl-backlog-size 16kb; }
+  local plain=("$2" "@$3/jvm.flags" "@$3/program.flags" "@$3/server.flags") trained master
+  # run_server has set $server for its client.
+  leads() {
+    master=$2
+    { cat "$training_lines/once.txt" && printf 'BGREWRITEAOF\nQUIT\n'; } | encode >"$1/requests" && send "$1/requests" "$2" &&
+      succeeds "$2" 'WAITAOF 1 0 0' && kill -STOP "$server" || return 1
+    cp -r "$1/appendonlydir" "$1/copy"
+    kill -CONT "$server"
+    first_aof=$1/copy run_server follows "${trained[@]}" "${program[@]}" --repl-backlog-size 16kb --replicaof 127.0.0.1 "$2" 2>&5
+  }
+  follows() {
+    exec 3<>"/dev/tcp/127.0.0.1/$master" || return 1
+    printf 'SET caught up\r\nWAIT 1 0\r\n' >&3
+    read -r -t "$patience_seconds" _ <&3 && read -r -t "$patience_seconds" _ <&3 &&
+      succeeds "$2" 'REPLICAOF NO ONE' && rehearse "$training_lines" "$@"
+  }
+  train() { trained=("$@") && run_server leads "${plain[@]}" -XX:TieredStopAtLevel=1 "${program[@]}" 5>&2; }
   try() { run_server accepts_a_write "$@" "${program[@]}"; }
-  keep_cache "$5" train try "$2" "@$3/jvm.flags" "@$3/program.flags" "@$3/server.flags"
+  keep_cache "$5" train try "${plain[@]}"
 }
 
 # succeeds PORT COMMAND: repeats a command until the reply is not an error. Fails at once if no retry can help.
