@@ -6,17 +6,13 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.function.Consumer;
 import net.openhft.chronicle.bytes.BytesOut;
 import net.openhft.chronicle.core.OS;
 import net.openhft.chronicle.core.shutdown.PriorityHook;
 import net.openhft.chronicle.queue.ChronicleQueue;
 import net.openhft.chronicle.queue.ExcerptAppender;
-import net.openhft.chronicle.queue.ExcerptTailer;
 import net.openhft.chronicle.queue.RollCycles;
 import net.openhft.chronicle.queue.impl.single.SingleChronicleQueueBuilder;
-import net.openhft.chronicle.wire.DocumentContext;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,19 +20,6 @@ import org.slf4j.LoggerFactory;
  * Stores the records of one {@link LedgerGeneration} in a Chronicle Queue. Owned by: ledger thread.
  */
 final class ChronicleRecords implements RecordQueue {
-  static final Format FORMAT =
-      new Format() {
-        @Override
-        public RecordQueue createQueue(Path directory) throws IOException {
-          return create(directory);
-        }
-
-        @Override
-        public void readQueue(Path directory, Consumer<ByteBuffer> into) throws IOException {
-          read(directory, into);
-        }
-      };
-
   private static final Logger LOG = LoggerFactory.getLogger(ChronicleRecords.class);
 
   // Chronicle maps and extends its file in blocks of this size.
@@ -45,7 +28,7 @@ final class ChronicleRecords implements RecordQueue {
   // The names and initial sizes of Chronicle's two files.
   private static final String METADATA = "metadata.cq4t";
   private static final int METADATA_BYTES = 128 << 10;
-  private static final String RECORDS = "19700101F.cq4";
+  static final String RECORDS = "19700101F.cq4";
   private static final int RECORDS_BYTES = (int) (BLOCK_BYTES + BLOCK_BYTES / 4);
 
   // How long Chronicle waits for another process to finish writing a file header. The wait is
@@ -97,8 +80,7 @@ final class ChronicleRecords implements RecordQueue {
    * Makes Chronicle register its JVM shutdown hook early. If the JVM is already shutting down, the
    * first attempt to register throws. Here that exception can safely be ignored.
    *
-   * <p>During a read, the same exception would make the ledger look corrupt. While the ledger is
-   * being opened, it would cause the last records to be lost.
+   * <p>While the ledger is being opened, it would cause the last records to be lost.
    */
   private static void registerShutdownHook() {
     try {
@@ -108,7 +90,7 @@ final class ChronicleRecords implements RecordQueue {
     }
   }
 
-  private static ChronicleRecords create(Path directory) throws IOException {
+  static ChronicleRecords create(Path directory) throws IOException {
 
     allocate(directory, METADATA, METADATA_BYTES);
     try {
@@ -131,20 +113,6 @@ final class ChronicleRecords implements RecordQueue {
     }
   }
 
-  /**
-   * Whether the file was preallocated but has no Chronicle header, after a crash or a full disk.
-   */
-  private static boolean isBlank(Path directory, String name) throws IOException {
-    FileSegmentStore files = FileSegmentStore.existing(directory);
-    if (!files.exists(name)) {
-      return false;
-    }
-    try (SegmentFile file = files.openToRead(name)) {
-      ByteBuffer header = ByteBuffer.allocate(Integer.BYTES);
-      return !file.readFully(header, 0) || header.getInt(0) == 0;
-    }
-  }
-
   private static SingleChronicleQueueBuilder builder(Path directory) {
     // Freeze Chronicle's clock so that it never rolls to a new file. The ledger itself starts a new
     // queue when one grows large.
@@ -153,40 +121,6 @@ final class ChronicleRecords implements RecordQueue {
         .timeProvider(() -> 0L)
         .timeoutMS(HEADER_TIMEOUT_MILLIS)
         .blockSize(BLOCK_BYTES);
-  }
-
-  private static void read(Path directory, Consumer<ByteBuffer> into) throws IOException {
-    if (isBlank(directory, METADATA) || isBlank(directory, RECORDS)) {
-      return;
-    }
-    RecordScan.requireNoGap(directory.resolve(RECORDS));
-    try (ChronicleQueue queue = builder(directory).readOnly(true).build();
-        ExcerptTailer tailer = queue.createTailer().toStart()) {
-      byte[] bytes = new byte[LedgerCodec.RECORD_BYTES_MAX];
-      while (true) {
-        try (DocumentContext context = tailer.readingDocument()) {
-          if (!context.isPresent()) {
-            return;
-          }
-          ByteBuffer record = copy(context, bytes);
-          if (record != null) {
-            into.accept(record);
-          }
-        }
-      }
-    } catch (RuntimeException | Error e) {
-      throw failure("cannot read", directory, e);
-    }
-  }
-
-  private static @Nullable ByteBuffer copy(DocumentContext context, byte[] buffer) {
-    var wire = context.wire();
-    if (wire == null || wire.bytes().readRemaining() > LedgerCodec.RECORD_BYTES_MAX) {
-      return null;
-    }
-    int n = (int) wire.bytes().readRemaining();
-    wire.bytes().read(buffer, 0, n);
-    return ByteBuffer.wrap(buffer, 0, n);
   }
 
   @Override

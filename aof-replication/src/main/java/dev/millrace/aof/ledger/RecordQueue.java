@@ -21,9 +21,23 @@ public interface RecordQueue extends AutoCloseable {
    * {@link java.nio.file.FileSystem} provides its own implementation of this interface.
    */
   interface Format {
+    /** Reading does not initialize Chronicle, which would take most of a tool's start. */
+    Format CHRONICLE =
+        new Format() {
+          @Override
+          public RecordQueue createQueue(Path directory) throws IOException {
+            return ChronicleRecords.create(directory);
+          }
+
+          @Override
+          public void readQueue(Path directory, Consumer<ByteBuffer> into) throws IOException {
+            RecordScan.read(directory.resolve(ChronicleRecords.RECORDS), into);
+          }
+        };
+
     /** Returns the queue implementation for the file system that holds the path. */
     static Format of(Path path) {
-      return path.getFileSystem() instanceof Format format ? format : ChronicleRecords.FORMAT;
+      return path.getFileSystem() instanceof Format format ? format : CHRONICLE;
     }
 
     /** Creates a queue in an empty directory. */

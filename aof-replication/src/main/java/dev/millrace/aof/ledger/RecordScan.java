@@ -6,12 +6,13 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the valid records in a Chronicle Queue's file by their checksums, and checks that each
- * follows the one before. Chronicle's own headers have no checksum, so one flipped bit there would
- * make it skip records in silence, or read beyond the file.
+ * Reads the records of a Chronicle Queue's file. It finds them by their checksums, and checks that
+ * each follows the one before. Chronicle's own reader trusts headers that have no checksum, so one
+ * flipped bit would make it skip records in silence, or read beyond the file.
  *
  * <pre>
  *   header (4, aligned, little endian): incomplete (1 bit), metadata (1), length (30) | record
@@ -23,8 +24,12 @@ final class RecordScan {
 
   private RecordScan() {}
 
-  /** Throws if a record before a valid one is unreadable, unless a power failure explains that. */
-  static void requireNoGap(Path file) throws IOException {
+  /**
+   * Passes on the records before the first gap.
+   *
+   * @throws CorruptLedgerException if a valid record follows a gap that no power failure explains
+   */
+  static void read(Path file, Consumer<ByteBuffer> into) throws IOException {
     byte[] content = WholeFile.readIfExists(file);
     ByteBuffer headers = ByteBuffer.wrap(content).order(ByteOrder.LITTLE_ENDIAN);
     int intactEnd = 0;
@@ -36,6 +41,9 @@ final class RecordScan {
       ByteBuffer record = length == 0 ? null : validRecord(content, at + HEADER_BYTES, length);
       if (at == intactEnd && header == (record == null ? METADATA | length : length)) {
         intactEnd = end;
+        if (record != null) {
+          into.accept(record.slice());
+        }
       } else if (record != null
           && (isCleanStop(record) || !hasLostSector(content, intactEnd, at))) {
         throw new CorruptLedgerException(file, Math.min(intactEnd, at));

@@ -41,6 +41,6 @@ class ChronicleRecordsTest {
   }
 
   public static void main(String[] arguments) throws IOException {
-    ChronicleRecords.FORMAT.createQueue(Files.createDirectory(Path.of("ledger"))).close();
+    ChronicleRecords.create(Files.createDirectory(Path.of("ledger"))).close();
   }
 }
