@@ -23,9 +23,6 @@ final class ActiveExpiry {
   private static final double HIGH_STALE_FRACTION = 0.25;
   private static final int FIELDS_PER_STEP = 64;
 
-  /** A large hash in which so many steps find nothing gives way to the other hashes. */
-  private static final int EMPTY_STEPS_MAX = 16;
-
   private final Keyspace keyspace;
   private final EntryVisitor sample = this::sample;
   private final EntrySample keys = new EntrySample();
@@ -197,20 +194,19 @@ final class ActiveExpiry {
     hasLeftFields = false;
   }
 
-  /** Scans a hash in steps. Returns the number of deleted fields, plus 1 if the scan has ended. */
+  /** Returns the number of deleted fields, plus 1 if the hash is no longer due. */
   private int expireFields(Database database, long entry, long deadline) {
     ValueType type = keyspace.store().typeOf(entry);
     int all = 0;
-    int emptySteps = 0;
+    int found;
     do {
-      int found = type.expireSome(database, entry, FIELDS_PER_STEP);
+      found = type.expireSome(database, entry, FIELDS_PER_STEP);
       all += found;
-      emptySteps += found == 0 ? 1 : 0;
       if (!database.tables().withExpiringFields().isStillDue()) {
         return all + 1;
       }
-    } while (emptySteps < EMPTY_STEPS_MAX && keyspace.clock().nanos() < deadline);
-    hasLeftFields |= all > emptySteps;
+    } while (found > 0 && keyspace.clock().nanos() < deadline);
+    hasLeftFields |= found > 0;
     return all;
   }
 

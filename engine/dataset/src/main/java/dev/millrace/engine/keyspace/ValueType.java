@@ -56,7 +56,7 @@ public interface ValueType {
    * Deletes some expired fields, and deletes the key if no field remains. Called only if {@link
    * Entry#hasExpiringFields} is true.
    *
-   * @param effort the approximate number of fields to examine
+   * @param effort the most fields to delete
    * @return the number of fields deleted
    */
   default int expireSome(Database database, long entry, int effort) {

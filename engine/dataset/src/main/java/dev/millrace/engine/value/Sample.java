@@ -2,6 +2,8 @@ package dev.millrace.engine.value;
 
 import dev.millrace.engine.struct.Dict;
 import dev.millrace.engine.struct.EntryVisitor;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /** Samples distinct random items from a dict. Stateless; executor thread. */
@@ -17,10 +19,31 @@ public final class Sample {
    * @param count less than the dict's size
    */
   public static void of(Dict dict, long count, RandomGenerator random, EntryVisitor to) {
-    if (count * WALK_RATIO > dict.size()) {
-      walk(dict, count, random, to);
+    of(dict.size(), () -> dict.randomEntry(random), dict::forEach, count, random, to);
+  }
+
+  /**
+   * The same for any items. Visits all of them if there are at most {@code count}.
+   *
+   * @param one returns a random item
+   * @param all visits every item
+   */
+  public static void of(
+      long size,
+      LongSupplier one,
+      Consumer<EntryVisitor> all,
+      long count,
+      RandomGenerator random,
+      EntryVisitor to) {
+    if (count > size / WALK_RATIO) {
+      long[] left = {size, count};
+      all.accept(item -> {
+        if (selectsNext(left, random)) {
+          to.visit(item);
+        }
+      });
     } else {
-      draw(dict, (int) count, random, to);
+      draw(one, (int) count, to);
     }
   }
 
@@ -35,18 +58,9 @@ public final class Sample {
     return taken;
   }
 
-  private static void walk(Dict dict, long count, RandomGenerator random, EntryVisitor to) {
-    long[] left = {dict.size(), count};
-    dict.forEach(item -> {
-      if (selectsNext(left, random)) {
-        to.visit(item);
-      }
-    });
-  }
-
-  private static void draw(Dict dict, int count, RandomGenerator random, EntryVisitor to) {
+  private static void draw(LongSupplier one, int count, EntryVisitor to) {
     if (count == 1) {
-      to.visit(dict.randomEntry(random));
+      to.visit(one.getAsLong());
       return;
     }
     // Track the drawn items in an open-addressing hash set that is at most half full. Zero marks an
@@ -54,7 +68,7 @@ public final class Sample {
     int mask = Integer.highestOneBit(Math.max(2, count * 2 - 1)) * 2 - 1;
     long[] seen = new long[mask + 1];
     for (int drawn = 0; drawn < count; ) {
-      long item = dict.randomEntry(random);
+      long item = one.getAsLong();
       int slot = (int) ((item * 0x9e3779b97f4a7c15L) >>> 32) & mask;
       while (seen[slot] != 0 && seen[slot] != item) {
         slot = slot + 1 & mask;

@@ -6,7 +6,9 @@ import dev.millrace.engine.keyspace.ExpiryMode;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -165,6 +167,61 @@ class FieldExpiryTest {
       runner.keyspace().expireSlice(0);
 
       assertThat(runner.keyspace().statistics().expiredFields()).isOne();
+    }
+  }
+
+  @Test
+  void activeExpiryShouldGoStraightToTheFieldsThatAreDue() {
+    try (CommandRunner runner = new CommandRunner(1)) {
+      for (int i = 0; i < 5000; i++) {
+        wire(
+            runner, "HSETEX large PX " + (i % 100 == 0 ? 100 : 100_000) + " FIELDS 1 f" + i + " v");
+      }
+      runner.advanceMillis(101);
+
+      runner.keyspace().expireSlice(0);
+
+      assertThat(wire(runner, "HLEN large")).isEqualTo(":4950\r\n");
+    }
+  }
+
+  /** As on a replica without its master. */
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3, 4})
+  void hrandfieldShouldReturnExactlyTheUnexpiredFieldsIfNoneIsDeleted(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    try (CommandRunner runner = new CommandRunner(seed)) {
+      Map<String, Long> expiries = new HashMap<>();
+      for (int step = 0; step < 1500; step++) {
+        runner.keyspace().expiryMode(ExpiryMode.IGNORE);
+        String field = "f" + random.nextInt(300);
+        long at = runner.nowMillis() + 1 + random.nextInt(200);
+        int choice = random.nextInt(40);
+        if (choice == 0) {
+          wire(runner, "HSET h " + field + " v" + step);
+          expiries.put(field, Long.MAX_VALUE);
+        } else if (choice < 4) {
+          wire(runner, "HDEL h " + field);
+          expiries.remove(field);
+        } else {
+          wire(runner, "HSETEX h PXAT " + at + " FIELDS 1 " + field + " v" + step);
+          expiries.put(field, at);
+        }
+        runner.advanceMillis(random.nextInt(2 + step / 100));
+        runner.keyspace().expiryMode(ExpiryMode.HIDE);
+        List<String> live =
+            expiries.entrySet().stream()
+                .filter(each -> each.getValue() >= runner.nowMillis())
+                .map(Map.Entry::getKey)
+                .toList();
+
+        assertThat(SideBySide.bulks(wire(runner, "HRANDFIELD h 1000")))
+            .containsExactlyInAnyOrderElementsOf(live);
+        assertThat(SideBySide.bulks(wire(runner, "HRANDFIELD h 3")))
+            .hasSize(Math.min(3, live.size()))
+            .doesNotHaveDuplicates()
+            .allMatch(live::contains);
+      }
     }
   }
 

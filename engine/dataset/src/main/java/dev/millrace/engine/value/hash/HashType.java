@@ -1,8 +1,10 @@
 package dev.millrace.engine.value.hash;
 
+import dev.millrace.engine.keyspace.CompactionCursor;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.keyspace.Keyspace;
+import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
@@ -44,13 +46,14 @@ public final class HashType extends PackedOrTable {
   /** Returned by {@link #expireAt} for a missing field. */
   public static final long NO_FIELD = -2;
 
-  private static final int FIELDS_EXAMINED_MAX = 1024;
-  private static final int RANDOM_TRIES = 100;
+  private static final int FIELDS_DELETED_MAX = 1024;
 
   private final EncodingLimits settings;
   private final RandomGenerator random;
   private final ItemTable table;
+  private final FieldOrder order;
   private final FieldExpiry expiry;
+  private final FieldSampling sampling;
   private final FieldTable large;
   private final HashRdb rdb;
 
@@ -74,8 +77,10 @@ public final class HashType extends PackedOrTable {
     this.settings = settings;
     this.random = keyspace.random();
     this.table = new ItemTable(memory, FieldItem.KEYS, walks);
-    this.expiry = new FieldExpiry(keyspace, table);
-    this.large = new FieldTable(memory, table, expiry);
+    this.order = new FieldOrder(memory);
+    this.expiry = new FieldExpiry(keyspace, table, order);
+    this.sampling = new FieldSampling(table, order, expiry, random);
+    this.large = new FieldTable(memory, table, order, expiry);
     this.rdb = new HashRdb(this, memory);
     this.text = scratch.address();
   }
@@ -89,11 +94,7 @@ public final class HashType extends PackedOrTable {
 
   /** The number of unexpired fields, which {@link #forEach} visits. */
   public long liveLength(long entry) {
-    if (!expiry.isDue(entry)) {
-      return length(entry);
-    }
-    table.open(entry);
-    return expiry.liveLength();
+    return isTable(entry) ? expiry.liveLength(entry) : length(entry);
   }
 
   /**
@@ -199,36 +200,20 @@ public final class HashType extends PackedOrTable {
       Listpack.read(lp, Listpack.next(lp, pos), value);
       return true;
     }
-    table.open(entry);
-    for (int tries = 0; tries < RANDOM_TRIES; tries++) {
-      long item = table.randomItem(random);
-      if (!expiry.isExpired(item)) {
-        readItem(item, field, value);
-        return true;
-      }
+    long item = sampling.pick(entry);
+    if (item != 0) {
+      readItem(item, field, value);
     }
-    long[] left = {expiry.liveLength()};
-    long wanted = left[0] == 0 ? 0 : random.nextLong(left[0]);
-    boolean found = left[0] > 0;
-    table.dict.forEach(item -> {
-      if (!expiry.isExpired(item) && --left[0] == wanted) {
-        readItem(item, field, value);
-      }
-    });
-    return found;
+    return item != 0;
   }
 
   /** Visits {@code count} distinct random fields, or all fields if there are fewer. */
   public void sample(long entry, long count, FieldVisitor to) {
-    boolean due = expiry.isDue(entry);
-    long[] left = {liveLength(entry), count};
-    if (count >= left[0]) {
-      forEach(entry, to);
-    } else if (isTable(entry) && !due) {
+    if (isTable(entry)) {
       visitor = to;
-      table.open(entry);
-      Sample.of(table.dict, count, random, visitItem);
+      sampling.sample(entry, count, visitItem);
     } else {
+      long[] left = {length(entry), count};
       forEach(
           entry,
           (field, value) -> {
@@ -416,13 +401,13 @@ public final class HashType extends PackedOrTable {
   }
 
   /**
-   * Deletes the expired ones of a bounded number of fields, and the key if no field remains.
-   * Returns whether it has deleted any.
+   * Deletes a bounded number of expired fields, and the key if no field remains. Returns whether it
+   * has deleted any.
    */
   public boolean deleteSomeExpired(Database database, long entry) {
     return expiry.isDue(entry)
         && expiry.deletes()
-        && expireSome(database, entry, FIELDS_EXAMINED_MAX) > 0;
+        && expireSome(database, entry, FIELDS_DELETED_MAX) > 0;
   }
 
   /** Whether the last {@link #set} added a field, or the last {@link #remove} removed one. */
@@ -450,18 +435,9 @@ public final class HashType extends PackedOrTable {
     return item == 0 || expiry.isExpired(item) ? NO_FIELD : FieldItem.expireAt(item);
   }
 
-  /** Whether every field has an expiry before this time. Reads the whole hash. */
+  /** Whether every field has an expiry before this time. */
   public boolean allFieldsExpireBefore(long entry, long millis) {
-    if (!Entry.hasExpiringFields(entry)) {
-      return false;
-    }
-    boolean[] outlives = {false};
-    table.open(entry);
-    table.dict.forEach(item -> {
-      long atMillis = FieldItem.expireAt(item);
-      outlives[0] |= atMillis == NO_EXPIRY || atMillis >= millis;
-    });
-    return !outlives[0];
+    return Entry.hasExpiringFields(entry) && order.countBefore(entry, millis) == length(entry);
   }
 
   /**
@@ -551,6 +527,21 @@ public final class HashType extends PackedOrTable {
         (field, value) ->
             longest[0] = Math.max(longest[0], Math.max(field.length(), value.length())));
     return longest[0] <= settings.hashMaxListpackValue();
+  }
+
+  @Override
+  public long externalBytes(long entry) {
+    return super.externalBytes(entry) + order.memoryBytes(entry);
+  }
+
+  @Override
+  public boolean freeSome(long entry, int effort) {
+    return order.freeSome(entry, effort) || super.freeSome(entry, effort);
+  }
+
+  @Override
+  protected boolean compactTable(long entry, CompactionCursor cursor, BlockMover mover) {
+    return large.compact(entry, cursor, mover);
   }
 
   @Override
