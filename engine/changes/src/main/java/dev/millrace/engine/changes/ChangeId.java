@@ -23,6 +23,8 @@ record ChangeId(long offset, long sequence) implements Comparable<ChangeId> {
    * Larger numbers in an entry ID are reduced to this value when parsed, so that adding 1 cannot
    * overflow.
    */
+  private static final int DIGITS_OF_ANY_LONG = 18;
+
   private static final BigInteger LARGEST = BigInteger.valueOf(Long.MAX_VALUE - 1);
 
   /**
@@ -38,7 +40,9 @@ record ChangeId(long offset, long sequence) implements Comparable<ChangeId> {
   }
 
   private static long number(String digits) {
-    return new BigInteger(digits).min(LARGEST).longValue();
+    return digits.length() <= DIGITS_OF_ANY_LONG
+        ? Long.parseLong(digits)
+        : new BigInteger(digits).min(LARGEST).longValue();
   }
 
   boolean isInSnapshot() {

@@ -11,6 +11,8 @@ import dev.millrace.engine.command.CopyMarks;
 import dev.millrace.engine.command.MigrationLabel;
 import dev.millrace.engine.following.stream.StreamDecoder;
 import dev.millrace.engine.memory.KeyHashing;
+import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.protocol.KnownCommand;
 import dev.millrace.engine.protocol.Request;
 import java.io.IOException;
@@ -96,7 +98,8 @@ final class ChangeLog implements AutoCloseable {
   /** The keys of {@link #seekPoints}, oldest entry first. */
   private final Queue<Long> seekPointsByAge;
 
-  private final ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
+  private final Region memory = new Region(CHUNK_BYTES);
+  private final ByteBuffer chunk = Memory.view(memory.address(), CHUNK_BYTES);
 
   private @Nullable SegmentSource source;
   private long next;
@@ -199,7 +202,7 @@ final class ChangeLog implements AutoCloseable {
     }
     open.advance(length);
     fed += length;
-    decoder.decode(chunk.array(), 0, length, request -> take(request, target));
+    decoder.decode(memory.address(), length, request -> take(request, target));
     if (seekPoints.put(next, new SeekPoint(database, transaction, migration)) == null) {
       seekPointsByAge.add(next);
     }
@@ -328,5 +331,6 @@ final class ChangeLog implements AutoCloseable {
   public void close() throws IOException {
     pause();
     decoder.close();
+    memory.close();
   }
 }

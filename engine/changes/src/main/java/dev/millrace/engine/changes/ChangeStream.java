@@ -17,6 +17,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,6 +51,7 @@ final class ChangeStream implements AutoCloseable {
   private final Groups groups;
   private final QuietRanges quiet;
   private final Snapshots snapshots;
+  private @Nullable Preparation latest;
 
   /** Creates the change stream of an AOF. Clients read it under the key {@code name}. */
   ChangeStream(PluginContext server, SegmentedLog log, byte[] name) throws IOException {
@@ -123,9 +125,17 @@ final class ChangeStream implements AutoCloseable {
     byte[] reply = bytes(dataset.execute(2, List.of(StreamArguments.bytes("DUMP"), name)));
     int begin = StreamArguments.text(reply).indexOf('\n') + 1;
     byte[] dump = Arrays.copyOfRange(reply, begin, reply.length - 2);
-    // Not an unused ID of this server's own, which a replica drops once its link is up.
-    String history = tags.history().psyncId(log.writtenOffset()).toString();
-    return new StreamState(history, snapshots.origin(), quiet.all(), dump);
+    return new StreamState(history(), snapshots.origin(), quiet.all(), dump);
+  }
+
+  /** Not an unused ID of this server's own, which a replica drops once its link is up. */
+  private String history() {
+    return tags.history().psyncId(log.writtenOffset()).toString();
+  }
+
+  /** What the last command, a read of a group or a claim, has changed; null if nothing. */
+  @Nullable Delivery latestDelivery() {
+    return latest == null ? null : latest.delivery(history());
   }
 
   /**
@@ -155,9 +165,22 @@ final class ChangeStream implements AutoCloseable {
   /**
    * Restores the consumer groups from a state that this server saved itself, rather than received
    * from a master.
+   *
+   * @param updates the deliveries and XACK commands that followed
    */
-  void restore(StreamState state) throws IOException {
-    restoreOwn(state, Math.min(validUpTo(state.history()), log.writtenOffset()));
+  void restore(StreamState state, List<List<byte[]>> updates) throws IOException {
+    load(state);
+    String history = state.history();
+    for (List<byte[]> update : updates) {
+      if (Delivery.isOne(update)) {
+        Delivery delivery = Delivery.decode(update);
+        groups.repeat(delivery);
+        history = delivery.history();
+      } else {
+        replay(update);
+      }
+    }
+    adoptOwn(state, Math.min(validUpTo(history), log.writtenOffset()));
   }
 
   /** Takes over the consumer groups after the AOF or the replication history has changed. */
@@ -168,14 +191,15 @@ final class ChangeStream implements AutoCloseable {
         DivergencePoint.of(
             former.tags.history(), Long.MAX_VALUE, tags.history(), log.writtenOffset());
     if (validUpTo(state.history()) < 0 && shared != null && shared.offset() >= log.held().start()) {
-      restoreOwn(state, shared.offset());
+      load(state);
+      adoptOwn(state, shared.offset());
     } else {
-      restore(state);
+      restore(state, List.of());
     }
   }
 
-  private void restoreOwn(StreamState state, long valid) throws IOException {
-    restore(state, valid);
+  private void adoptOwn(StreamState state, long valid) {
+    adopt(state, valid);
     if (valid >= 0) {
       snapshots.origin(state.origin());
     }
@@ -186,10 +210,11 @@ final class ChangeStream implements AutoCloseable {
    * the local AOF has not reached yet.
    */
   void restoreFromMaster(StreamState state) throws IOException {
-    restore(state, validUpTo(state.history()));
+    load(state);
+    adopt(state, validUpTo(state.history()));
   }
 
-  private void restore(StreamState state, long valid) throws IOException {
+  private void load(StreamState state) throws IOException {
     layout.clear();
     List<byte[]> command =
         List.of(
@@ -202,6 +227,12 @@ final class ChangeStream implements AutoCloseable {
     if (reply.startsWith("-")) {
       throw new IOException(reply.substring(1));
     }
+  }
+
+  /**
+   * Makes the loaded groups forget what lies beyond the offset up to which their history is valid.
+   */
+  private void adopt(StreamState state, long valid) {
     quiet.addAll(state.quiet(), valid);
     if (valid < 0 && groups.rewind(0, ChangeId.BEGINNING)) {
       LOG.warn(
@@ -219,17 +250,12 @@ final class ChangeStream implements AutoCloseable {
   }
 
   /** Applies an XACK command from before a restart. */
-  void replay(List<byte[]> command) throws IOException {
+  private void replay(List<byte[]> command) throws IOException {
     try {
       execute(2, command, tags, 0).discardChain();
     } catch (RefusedException | NotReadyException e) {
       LOG.warn("Cannot repeat an XACK from before the restart, so its entries stay pending", e);
     }
-  }
-
-  /** The total number of pending entries in all consumer groups. */
-  long pendingCount() {
-    return groups.all().stream().mapToLong(Groups.Group::pending).sum();
   }
 
   private static byte[] bytes(ReplyBuffer reply) {
@@ -257,7 +283,8 @@ final class ChangeStream implements AutoCloseable {
       } else {
         Preparation.Parts parts = new Preparation.Parts(log, layout, groups, quiet, snapshots);
         long end = Math.max(offset, log.writtenOffset());
-        reply = dataset.execute(protocol, new Preparation(parts, history, end, arguments).run());
+        latest = new Preparation(parts, history, end, arguments);
+        reply = dataset.execute(protocol, latest.run());
       }
       done = true;
       return reply;

@@ -3,10 +3,12 @@ package dev.millrace.engine.changes;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.protocol.ReplyWriter;
+import dev.millrace.engine.value.stream.StreamConsumer;
 import dev.millrace.engine.value.stream.StreamGroup;
 import dev.millrace.engine.value.stream.StreamGroups;
 import dev.millrace.engine.value.stream.StreamPending;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
@@ -176,6 +178,78 @@ final class Groups implements AutoCloseable {
             ? 0
             : groups.consumersPendingFrom(streamAddress, owner, after.offset(), sequence),
         limit);
+  }
+
+  /** The pending IDs that a group has been given since {@code before} was its last delivered ID. */
+  List<ChangeId> deliveredAfter(byte[] name, ChangeId before) {
+    long group = find(name);
+    List<ChangeId> found = new ArrayList<>();
+    for (long pending =
+            groups.pendingFrom(stream.getAsLong(), group, before.offset(), before.sequence());
+        pending != 0 && idOf(pending).compareTo(lastOf(group)) <= 0;
+        pending = groups.nextPending()) {
+      found.add(idOf(pending));
+    }
+    return found;
+  }
+
+  /** Describes what a command of a consumer may have done to these IDs; null without that group. */
+  @Nullable Delivery delivery(
+      String history, byte[] name, byte[] consumer, Collection<ChangeId> ids) {
+    long streamAddress = stream.getAsLong();
+    long group = find(name);
+    if (group == 0) {
+      return null;
+    }
+    long owner = groups.findConsumer(streamAddress, group, put(consumer), consumer.length);
+    List<Delivery.Pending> entries = new ArrayList<>();
+    for (ChangeId id : ids) {
+      long pending = groups.findPending(streamAddress, group, id.offset(), id.sequence());
+      if (pending == 0) {
+        entries.add(new Delivery.Pending(id, 0, Delivery.Pending.DROPPED));
+      } else if (StreamPending.consumer(pending) == owner) {
+        entries.add(
+            new Delivery.Pending(
+                id, StreamPending.deliveredMillis(pending), StreamPending.deliveries(pending)));
+      }
+    }
+    long seenMillis = owner == 0 ? StreamConsumer.NEVER : StreamConsumer.seenMillis(owner);
+    long activeMillis = owner == 0 ? StreamConsumer.NEVER : StreamConsumer.activeMillis(owner);
+    return new Delivery(history, name, consumer, lastOf(group), seenMillis, activeMillis, entries);
+  }
+
+  /** Repeats a delivery from before a restart. */
+  void repeat(Delivery delivery) {
+    long streamAddress = stream.getAsLong();
+    long group = find(delivery.group());
+    if (group == 0) {
+      return;
+    }
+    StreamGroup.last(group, delivery.last().offset(), delivery.last().sequence());
+    long owner = delivery.seenMillis() == StreamConsumer.NEVER ? 0 : consumerOf(delivery, group);
+    for (Delivery.Pending entry : delivery.entries()) {
+      ChangeId id = entry.id();
+      long pending = groups.findPending(streamAddress, group, id.offset(), id.sequence());
+      if (entry.count() != Delivery.Pending.DROPPED) {
+        pending =
+            pending != 0
+                ? pending
+                : groups.createPending(streamAddress, group, id.offset(), id.sequence());
+        groups.deliver(streamAddress, group, pending, owner, entry.millis(), entry.count());
+      } else if (pending != 0) {
+        groups.deletePending(streamAddress, group, pending);
+      }
+    }
+  }
+
+  private long consumerOf(Delivery delivery, long group) {
+    long name = put(delivery.consumer());
+    int length = delivery.consumer().length;
+    long owner = groups.findConsumer(stream.getAsLong(), group, name, length);
+    owner = owner != 0 ? owner : groups.createConsumer(stream.getAsLong(), group, name, length, 0);
+    StreamConsumer.seen(owner, delivery.seenMillis());
+    StreamConsumer.active(owner, delivery.activeMillis());
+    return owner;
   }
 
   private NavigableSet<ChangeId> collect(long first, long limit) {

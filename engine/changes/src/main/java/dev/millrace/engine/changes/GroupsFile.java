@@ -11,19 +11,13 @@ import java.util.List;
  * Persists the consumer groups in two files. The state file holds a full {@link StreamState}, and
  * the {@link GroupsJournal} holds the updates since then.
  *
- * <p>A journal record is a list of byte arrays. It holds either a new full state (one array) or an
- * XACK command (several arrays).
+ * <p>A journal record is a list of byte arrays. It holds a {@link Delivery} or an XACK command.
+ * Format 11 and earlier also have records of one array, with a full state.
  *
  * <p>Owned by: the thread {@code changes}.
  */
 final class GroupsFile {
   private static final String NAME = "change-stream.groups";
-
-  /**
-   * Each delivery to a consumer writes the whole pending list to the journal. Above this many
-   * pending entries, that write is skipped as too large.
-   */
-  private static final long JOURNALED_PENDING_MAX = 5_000;
 
   private static final long JOURNAL_BYTES_MAX = 16 << 20;
 
@@ -32,9 +26,7 @@ final class GroupsFile {
   private final GroupsJournal journal;
 
   /**
-   * Whether entries were delivered to consumers but are not yet saved as pending. They must be
-   * saved before an XACK is journaled. After a restart, the replayed XACK would otherwise find
-   * nothing to acknowledge.
+   * Whether a delivery could not be written. Later records would then be repeated on a wrong state.
    */
   private boolean lacksDeliveries;
 
@@ -51,20 +43,17 @@ final class GroupsFile {
       return;
     }
     byte[] content = Files.readAllBytes(file);
-    List<List<byte[]>> acknowledgements = new ArrayList<>();
+    List<List<byte[]>> updates = new ArrayList<>();
     for (List<byte[]> record : journal.read(content)) {
       if (record.size() == 1) {
         content = record.getFirst();
-        acknowledgements.clear();
+        updates.clear();
       } else {
-        acknowledgements.add(record);
+        updates.add(record);
       }
     }
     try {
-      stream.restore(StreamState.decode(content));
-      for (List<byte[]> command : acknowledgements) {
-        stream.replay(command);
-      }
+      stream.restore(StreamState.decode(content), updates);
     } catch (IOException e) {
       throw new IOException(file + " cannot be read: " + e.getMessage(), e);
     }
@@ -80,27 +69,24 @@ final class GroupsFile {
 
   /** Journals an XACK command, so that it survives a process crash. */
   void acknowledged(ChangeStream stream, List<byte[]> command) throws IOException {
-    if (lacksDeliveries) {
-      delivered(stream);
-    }
     append(stream, command);
   }
 
-  /**
-   * Writes the state of the consumer groups to the journal, so that it survives a process crash.
-   * Called after entries were delivered or claimed. Writes nothing if more than {@link
-   * #JOURNALED_PENDING_MAX} entries are pending.
-   */
+  /** Journals what the last read or claim has changed, so that it survives a process crash. */
   void delivered(ChangeStream stream) throws IOException {
-    lacksDeliveries = true;
-    if (stream.pendingCount() <= JOURNALED_PENDING_MAX) {
-      append(stream, List.of(stream.state().encode()));
-      lacksDeliveries = false;
+    Delivery delivery = stream.latestDelivery();
+    try {
+      if (delivery != null) {
+        append(stream, delivery.encode());
+      }
+    } catch (IOException e) {
+      lacksDeliveries = true;
+      throw e;
     }
   }
 
   private void append(ChangeStream stream, List<byte[]> record) throws IOException {
-    if (journal.bytes() < JOURNAL_BYTES_MAX) {
+    if (!lacksDeliveries && journal.bytes() < JOURNAL_BYTES_MAX) {
       journal.append(record);
     } else {
       save(stream.state());

@@ -4,9 +4,11 @@ import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.changes.Snapshots.NotReadyException;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Prepares one change stream request, so that the ordinary stream command can answer it. Validates
@@ -47,6 +49,10 @@ final class Preparation {
   private final List<byte[]> arguments;
   private final StreamArguments options;
 
+  // What the command may deliver: the changes after a group's last ID, or else some given ones.
+  private @Nullable ChangeId lastBefore;
+  private Collection<ChangeId> given = List.of();
+
   /**
    * Starts preparing a request.
    *
@@ -84,6 +90,16 @@ final class Preparation {
       }
     }
     return arguments;
+  }
+
+  /** What the command has changed, if it is a read of a group or a claim. Call after it has run. */
+  @Nullable Delivery delivery(String history) {
+    int group = options.name().equals("xreadgroup") ? options.group() : GROUP;
+    return groups.delivery(
+        history,
+        argument(group),
+        argument(group + 1),
+        lastBefore == null ? given : groups.deliveredAfter(argument(group), lastBefore));
   }
 
   private byte[] argument(int index) {
@@ -158,6 +174,7 @@ final class Preparation {
                 + PENDING_MAX
                 + " unacknowledged changes: XACK them, or read with NOACK");
       }
+      lastBefore = last;
       loadAfter(last, "the group's last delivered ID");
     } else if (last != null && id != null) {
       long limit = options.count() == 0 ? Layout.ENTRIES_MAX : options.count();
@@ -265,6 +282,7 @@ final class Preparation {
         Snapshot _ = snapshots.of(id);
       }
     }
+    given = ids;
     return layout.loadOnly(ids, snapshots.current());
   }
 

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.RespClient;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Tag;
@@ -25,9 +27,10 @@ class GroupsAfterCrashTest {
       RespClient client = server.client();
       client.text("XGROUP", "CREATE", KEY, "g", 0);
       client.text("EVAL", "for i = 1, ARGV[1] do redis.call('SET', 'k', i) end", 0, CHANGES);
-      // The server records each delivered entry in the consumer group journal. We read thousands of
-      // entries here, which is more than the server can record in one step.
+
       List<String> ids = read(client, CHANGES - 10);
+      assertThat(afterKill(server)).startsWith("[" + ids.size() + ",");
+      client = server.client();
       List<Object> ack = new ArrayList<>(List.of("XACK", KEY, "g"));
       ack.addAll(ids.subList(3, ids.size()));
       client.text(ack.toArray());
@@ -39,6 +42,28 @@ class GroupsAfterCrashTest {
       client.text("XACK", KEY, "g", ids.get(1));
       client.text("XACK", KEY, "g", ids.get(2).split("-", -1)[0]);
       assertThat(afterKill(server)).startsWith("[3,").contains("other");
+    }
+  }
+
+  @Test
+  void aReadShouldJournalOnlyWhatItHasDelivered() {
+    try (LiveServer server =
+        LiveServer.start("--change-stream-key", KEY, "--appendfsync", "always")) {
+      RespClient client = server.client();
+      client.text("XGROUP", "CREATE", KEY, "g", 0);
+      client.text("EVAL", "for i = 1, ARGV[1] do redis.call('SET', 'k', i) end", 0, CHANGES);
+      assertThat(read(client, 4000)).hasSize(4000);
+      Path journal = server.directory().resolve("change-stream.groups.journal");
+
+      // A save, which happens once a second, deletes the journal.
+      List<Long> sizes = new ArrayList<>();
+      for (int i = 0; i < 5; i++) {
+        client.text("XGROUP", "CREATECONSUMER", KEY, "g", "saves" + i);
+        assertThat(read(client, 10)).hasSize(10);
+        sizes.add(journal.toFile().length());
+      }
+
+      assertThat(Collections.max(sizes)).isBetween(1L, 1000L);
     }
   }
 

@@ -1,14 +1,17 @@
 package dev.millrace.engine.following.stream;
 
 import dev.millrace.engine.keyspace.UserData;
+import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.pipeline.Unsupported;
 import dev.millrace.engine.protocol.CommandLookup;
+import dev.millrace.engine.protocol.RecentCommands;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.protocol.RequestBuffer;
 import dev.millrace.engine.protocol.RequestDecoder;
 import dev.millrace.engine.protocol.RequestLimits;
 import dev.millrace.engine.recovery.UnsupportedCommandException;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StreamDecoder implements AutoCloseable {
   private static final int BUFFER_BYTES = 256 << 10;
+
+  /** Few enough that they are still in the CPU's cache when the target reads them. */
+  private static final int COMMANDS_AT_ONCE = 128;
 
   private final RequestDecoder decoder;
   private final Request request = new Request();
@@ -35,7 +41,9 @@ public final class StreamDecoder implements AutoCloseable {
 
   /** Creates a decoder that resolves command names with {@code lookup}. */
   public StreamDecoder(CommandLookup lookup) {
-    decoder = new RequestDecoder(lookup, RequestLimits.ofStream());
+    decoder = new RequestDecoder(new RecentCommands(lookup), RequestLimits.ofStream());
+    // An inline command would be unquoted in place, and mapped input is read-only.
+    decoder.readsLog(true);
   }
 
   /**
@@ -81,14 +89,18 @@ public final class StreamDecoder implements AutoCloseable {
    */
   public void decode(byte[] bytes, int from, int length, Target target) throws IOException {
     buffer.append(bytes, from, length);
+    decodeAppended(target);
+  }
+
+  /** The same for bytes outside the heap. */
+  public void decode(long address, int length, Target target) throws IOException {
+    buffer.append(address, length);
+    decodeAppended(target);
+  }
+
+  private void decodeAppended(Target target) throws IOException {
     decoder.decode(buffer, Integer.MAX_VALUE);
-    long consumed = 0;
-    for (int i = 0; i < buffer.count(); i++) {
-      buffer.select(i, request);
-      requireCanonical(request);
-      target.command(request);
-      consumed += request.wireLength();
-    }
+    long consumed = deliver(target);
     requireOnlyCommands(buffer, decoder.consumed() - consumed);
     if (consumed == 0) {
       // Leave an incomplete command in place: moving it for every chunk would take quadratic time.
@@ -99,6 +111,46 @@ public final class StreamDecoder implements AutoCloseable {
     buffer = spare;
     spare = used;
     spare.clear();
+  }
+
+  /**
+   * Decodes the complete commands in off-heap memory without copying them, and returns their
+   * length. It ignores earlier input, so {@code bytes} must begin with a command.
+   *
+   * @throws IOException if they are not commands in canonical encoding
+   */
+  public long decodeInPlace(MemorySegment bytes, Target target) throws IOException {
+    long at = 0;
+    Memory.adopt(bytes.address(), bytes.byteSize());
+    try {
+      for (long consumed = -1; consumed != 0 && at < bytes.byteSize(); at += consumed) {
+        restart();
+        int length = (int) Math.min(bytes.byteSize() - at, RequestLimits.COMMAND_BYTES_MAX);
+        buffer.borrow(bytes.address() + at, length);
+        decoder.decode(buffer, COMMANDS_AT_ONCE);
+        consumed = deliver(target);
+        // A command that does not fit behind the others begins the next round.
+        if (consumed == 0 || consumed != decoder.consumed()) {
+          requireOnlyCommands(buffer, decoder.consumed() - consumed);
+        }
+      }
+      return at;
+    } finally {
+      restart();
+      Memory.disown(bytes.address());
+    }
+  }
+
+  /** Passes on the decoded commands, and returns their length. */
+  private long deliver(Target target) throws IOException {
+    long bytes = 0;
+    for (int i = 0; i < buffer.count(); i++) {
+      buffer.select(i, request);
+      requireCanonical(request);
+      target.command(request);
+      bytes += request.wireLength();
+    }
+    return bytes;
   }
 
   @Override
