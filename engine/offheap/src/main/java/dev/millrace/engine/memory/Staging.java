@@ -49,7 +49,10 @@ public final class Staging {
     if (bytes > STEP_BYTES && isStaged(from)) {
       move(from, to, bytes);
     } else {
-      if (bytes > SizeClass.MAX_BYTES && bytes <= SharedRegions.SLOT_BYTES_MAX) {
+      // A slot that is used again has its pages, and old data in them.
+      if (bytes > SizeClass.MAX_BYTES
+          && bytes <= SharedRegions.SLOT_BYTES_MAX
+          && Memory.rawLong(to + bytes - Long.BYTES) == 0) {
         Pages.populate(to, bytes);
       }
       Memory.copy(from, to, bytes);

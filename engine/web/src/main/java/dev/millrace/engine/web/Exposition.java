@@ -35,8 +35,7 @@ final class Exposition {
    * Matches a sample value at the end of a line. Labels never match, because their newlines are
    * escaped.
    */
-  private static final Pattern SAMPLE_VALUE =
-      Pattern.compile("(?<= )-?\\d+\\.\\d+(?:E\\d+)?(?=\\n)");
+  private static final Pattern SAMPLE_VALUE = Pattern.compile(" (-?\\d+\\.\\d+(?:E\\d+)?)(?=\\n)");
 
   /**
    * The maximum number of series per metric. It leaves room for three percentiles of every command.
@@ -134,7 +133,8 @@ final class Exposition {
   private static byte[] withPlainIntegers(ByteArrayOutputStream text) {
     return SAMPLE_VALUE
         .matcher(text.toString(StandardCharsets.UTF_8))
-        .replaceAll(value -> new BigDecimal(value.group()).stripTrailingZeros().toPlainString())
+        .replaceAll(
+            value -> " " + new BigDecimal(value.group(1)).stripTrailingZeros().toPlainString())
         .getBytes(StandardCharsets.UTF_8);
   }
 

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 record FieldMetrics(InfoReply info) implements Metrics.Source {
   private static final Pattern NUMBER = Pattern.compile("-?\\d+(\\.\\d+)?%?");
   private static final Pattern TIME_UNIT =
-      Pattern.compile("(?<!_per)_(microseconds|milliseconds|ms|sec)(?=_|$)");
+      Pattern.compile("_(?<!_per_)(microseconds|milliseconds|ms|sec)(?=_|$)");
 
   /** Duration fields that are exported both in their original unit and in seconds. */
   private static final Set<String> ESTABLISHED_UNITS =
