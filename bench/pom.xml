@@ -23,6 +23,11 @@
       <artifactId>millrace-process</artifactId>
     </dependency>
     <dependency>
+      <!-- For ChangeStreamBenchmark. -->
+      <groupId>dev.millrace</groupId>
+      <artifactId>millrace-changes</artifactId>
+    </dependency>
+    <dependency>
       <!-- For JsonBenchmark. -->
       <groupId>dev.millrace</groupId>
       <artifactId>millrace-json</artifactId>

@@ -5,7 +5,9 @@ import dev.millrace.bench.servers.PlainClient;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigFileException;
 import dev.millrace.engine.config.ConfigLoader;
+import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.config.ServerArguments;
+import dev.millrace.engine.plugin.Plugin;
 import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.server.Server;
 import dev.millrace.process.ServerProcess;
@@ -27,11 +29,15 @@ final class ServerInProcess {
   private final PlainClient client;
 
   ServerInProcess(String... directives) throws IOException, ConfigFileException {
+    this(List.of(), directives);
+  }
+
+  ServerInProcess(List<Plugin> used, String... directives) throws IOException, ConfigFileException {
     List<String> arguments = new ArrayList<>(List.of("--dir", directory.toString(), "--save", ""));
     arguments.addAll(Contender.words("--bind 127.0.0.1 --port " + ServerProcess.freePort()));
     arguments.addAll(List.of(directives));
-    Plugins plugins = new Plugins(List.of());
-    Config config = new Config();
+    Plugins plugins = new Plugins(used);
+    Config config = new Config(Mode.STANDALONE, plugins::declare);
     new ConfigLoader(config, "Millrace")
         .load(ServerArguments.parse(arguments), InputStream.nullInputStream());
     server = new Server(config, plugins, () -> {}, () -> {});

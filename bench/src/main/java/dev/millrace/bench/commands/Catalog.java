@@ -11,6 +11,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -30,24 +31,70 @@ final class Catalog {
 
   private Catalog() {}
 
-  static List<Workload> workloads() {
+  /** Separates what Millrace runs from the peers' baseline. */
+  static final String BASELINE = " ~~ ";
+
+  /** A file of workloads. */
+  enum Inputs {
+    MAIN("workloads.txt"),
+    /** Other sizes and shapes, which nobody tunes to. */
+    HELD_OUT("held-out.txt");
+
+    private final String file;
+
+    Inputs(String file) {
+      this.file = file;
+    }
+  }
+
+  /** All workloads but the tools. */
+  static List<Workload> workloads(Inputs inputs) {
     List<Workload> all = new ArrayList<>();
+    sections(inputs)
+        .forEach((kind, lines) -> {
+          if (kind != Kind.TOOL) {
+            lines.forEach(line -> all.add(workload(kind, line)));
+          }
+        });
+    if (inputs == Inputs.MAIN) {
+      all.addAll(Shapes.all());
+      all.add(bullMq());
+      all.addAll(Services.all());
+    }
+    return all;
+  }
+
+  /** The tools' command lines, which are the same for all inputs. */
+  static List<String> tools() {
+    return lines("tools.txt");
+  }
+
+  /** The writes on whose files the tools run. */
+  static Template writesForTools(Inputs inputs) {
+    return new Template(Objects.requireNonNull(sections(inputs).get(Kind.TOOL)).getFirst());
+  }
+
+  private static Map<Kind, List<String>> sections(Inputs inputs) {
+    Map<Kind, List<String>> sections = new EnumMap<>(Kind.class);
     Kind kind = Kind.DATA;
-    for (String line : lines("workloads.txt")) {
+    for (String line : lines(inputs.file)) {
       if (line.startsWith("[")) {
         kind = Kind.valueOf(line.substring(1, line.length() - 1).toUpperCase(Locale.ROOT));
       } else {
-        all.add(
-            new Workload(
-                kind,
-                line,
-                new Template(line).commandNames(),
-                (clients, depth) -> pipeline(line, clients, depth)));
+        sections.computeIfAbsent(kind, _ -> new ArrayList<>()).add(line);
       }
     }
-    all.addAll(Shapes.all());
-    all.add(bullMq());
-    return all;
+    return sections;
+  }
+
+  private static Workload workload(Kind kind, String line) {
+    List<String> sides = List.of(line.split(BASELINE, -1));
+    return new Workload(
+        kind,
+        kind == Kind.RESP3 || kind == Kind.TLS ? kind + ": " + line : line,
+        new Template(sides.getFirst()).commandNames(),
+        (clients, depth) ->
+            pipeline(clients.isPeer() ? sides.getLast() : sides.getFirst(), clients, depth));
   }
 
   private static Workload bullMq() {

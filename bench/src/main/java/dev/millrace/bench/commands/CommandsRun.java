@@ -3,7 +3,6 @@ package dev.millrace.bench.commands;
 import static dev.millrace.bench.comparison.Markdown.format;
 
 import dev.millrace.bench.commands.Workload.Kind;
-import dev.millrace.bench.comparison.ChartFile;
 import dev.millrace.bench.comparison.Comparison;
 import dev.millrace.bench.comparison.ComparisonCommand;
 import dev.millrace.bench.comparison.Resources;
@@ -12,19 +11,22 @@ import dev.millrace.bench.servers.ClusterNodes;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.Durability;
 import dev.millrace.bench.servers.Time;
+import dev.millrace.bench.servers.TlsServers;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The {@code bench/commands} benchmark: its options and main loop. */
 @Command(
     name = "bench/commands",
-    description = "Measures the CPU time of each kind of request beside Redis and Valkey.")
+    description = "Times each command, service and tool, compared with Redis and Valkey.")
 @SuppressWarnings("NullAway.Init") // picocli and readOptions() initialize the fields
 public final class CommandsRun extends ComparisonCommand {
   @Option(names = "--only", paramLabel = "REGEX", description = "Only the rows that contain this.")
@@ -41,16 +43,25 @@ public final class CommandsRun extends ComparisonCommand {
       description = "A JVM runs each row until its JIT compiler is idle, for at most this long.")
   private double warmupSeconds = 5;
 
-  @Mixin private ChartFile chart;
+  @Option(names = "--inputs", description = "main, or held_out: inputs that nobody tunes to.")
+  private Catalog.Inputs inputs = Catalog.Inputs.MAIN;
+
+  @Option(names = "--megabytes", split = ",", description = "The sizes of the AOF for the tools.")
+  private List<Integer> megabytes = List.of(1, 1000);
 
   private List<Workload> selected;
+  private List<String> tools;
   private Results results;
 
   @Override
   protected void readOptions() throws IOException {
     selected =
-        Catalog.workloads().stream().filter(each -> only.matcher(each.title()).find()).toList();
-    require(!selected.isEmpty(), "--only: no row contains '" + only + "'");
+        Catalog.workloads(inputs).stream()
+            .filter(each -> only.matcher(each.title()).find())
+            .toList();
+    tools = Catalog.tools().stream().filter(only.asPredicate()).toList();
+    require(tools.isEmpty() || !lineup.peers().isEmpty(), "the tools' baselines need a peer");
+    require(!selected.isEmpty() || !tools.isEmpty(), "--only: no row contains '" + only + "'");
     require(rounds >= 1, "--rounds must be at least 1");
     require(!lineup.ratedTitles().isEmpty(), "a comparison needs at least two servers");
     results = new Results(lineup.titles());
@@ -65,7 +76,32 @@ public final class CommandsRun extends ComparisonCommand {
   protected void measure() throws IOException, InterruptedException {
     measure(selected.stream().filter(each -> each.kind() != Kind.CLUSTER).toList());
     measure(selected.stream().filter(each -> each.kind() == Kind.CLUSTER).toList());
-    chart.write(results::chart);
+    for (int size : tools.isEmpty() ? List.<Integer>of() : megabytes) {
+      progress.println("writing " + size + " MB for the tools");
+      try (Resources resources = new Resources()) {
+        ToolRuns runs = new ToolRuns(lineup, Catalog.writesForTools(inputs), size, resources);
+        for (String line : tools) {
+          record(Kind.TOOL, runs.of(line, rounds));
+        }
+      }
+    }
+  }
+
+  private void record(Kind kind, Comparison row) {
+    progress.println(format("%5.2f  %s", results.add(kind, row), row.title()));
+  }
+
+  /** Adds the settings that the workloads need. */
+  private List<Contender> contendersFor(List<Workload> workloads)
+      throws IOException, InterruptedException {
+    Set<Kind> kinds = workloads.stream().map(Workload::kind).collect(Collectors.toSet());
+    List<Contender> all = new ArrayList<>();
+    for (Contender each : lineup.all()) {
+      boolean serves = kinds.contains(Kind.SERVICE) && !lineup.runsPeer(each);
+      Contender started = serves ? Services.enabledIn(each) : each;
+      all.add(kinds.contains(Kind.CLUSTER) ? ClusterNodes.of(started) : started);
+    }
+    return kinds.contains(Kind.TLS) ? TlsServers.of(all) : all;
   }
 
   /**
@@ -78,17 +114,20 @@ public final class CommandsRun extends ComparisonCommand {
     }
     try (Resources resources = new Resources()) {
       Map<String, RunningServer> servers = new LinkedHashMap<>();
-      for (Contender each : lineup.all()) {
-        Contender started =
-            workloads.getFirst().kind() == Kind.CLUSTER ? ClusterNodes.of(each) : each;
-        servers.put(each.title(), start(started, Durability.EVERYSEC.directives(), resources));
+      for (Contender each : contendersFor(workloads)) {
+        servers.put(each.title(), start(each, Durability.EVERYSEC.directives(), resources));
       }
       for (RunningServer server : servers.values()) {
         server.awaitRehearsal(progress);
       }
       Measurement measurement =
           new Measurement(
-              servers, lineup.peerTitles(), rounds, Time.nanos(seconds), Time.nanos(warmupSeconds));
+              servers,
+              lineup.peerTitles(),
+              lineup::runsPeer,
+              rounds,
+              Time.nanos(seconds),
+              Time.nanos(warmupSeconds));
       for (Kind kind : Kind.values()) {
         List<Workload> ofKind = workloads.stream().filter(each -> each.kind() == kind).toList();
         if (!ofKind.isEmpty()) {
@@ -109,9 +148,7 @@ public final class CommandsRun extends ComparisonCommand {
     }
     for (Workload workload : workloads) {
       try {
-        Comparison row = measurement.of(workload);
-        results.add(kind, row);
-        progress.println(format("%5.2f  %s", results.ratio(row), workload.title()));
+        record(kind, measurement.of(workload));
       } catch (IOException e) {
         throw new IOException(workload.title() + ": " + e.getMessage(), e);
       }

@@ -7,6 +7,7 @@ import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.comparison.Sample;
 import dev.millrace.bench.comparison.Turn;
 import dev.millrace.bench.load.Run;
+import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.ThreadTimes;
 import java.io.IOException;
 import java.util.HashMap;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 
 /**
  * Measures one workload on each server in turn.
@@ -25,6 +27,7 @@ import java.util.concurrent.locks.LockSupport;
 record Measurement(
     Map<String, RunningServer> servers,
     List<String> peers,
+    Predicate<Contender> isPeer,
     int rounds,
     long turnNanos,
     long warmupNanos) {
@@ -53,7 +56,7 @@ record Measurement(
     for (String peer : peers) {
       RunningServer server = Objects.requireNonNull(supporting.get(peer));
       try (Resources resources = new Resources()) {
-        Step step = workload.opener().open(new Clients(server.plainPort(), resources), PROBE_DEPTH);
+        Step step = workload.opener().open(clients(server, workload, resources), PROBE_DEPTH);
         step.run();
         peerMicros = Math.min(peerMicros, turn(server, step, turnNanos / 10).cpuMicros());
       } catch (Wire.ErrorReply e) {
@@ -74,7 +77,7 @@ record Measurement(
     try (Resources resources = new Resources()) {
       Map<RunningServer, Step> steps = new HashMap<>();
       for (RunningServer server : supporting.values()) {
-        Step step = workload.opener().open(new Clients(server.plainPort(), resources), depth);
+        Step step = workload.opener().open(clients(server, workload, resources), depth);
         warmUp(server, step);
         steps.put(server, step);
       }
@@ -86,6 +89,11 @@ record Measurement(
       }
     }
     return comparison;
+  }
+
+  private Clients clients(RunningServer server, Workload workload, Resources resources) {
+    return new Clients(
+        server, isPeer.test(server.process().contender()), workload.kind(), resources);
   }
 
   private void warmUp(RunningServer server, Step step) throws IOException {

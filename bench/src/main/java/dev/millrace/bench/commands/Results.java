@@ -6,97 +6,83 @@ import dev.millrace.bench.commands.Workload.Kind;
 import dev.millrace.bench.comparison.Comparison;
 import dev.millrace.bench.comparison.Figure;
 import dev.millrace.bench.comparison.Markdown;
+import dev.millrace.bench.comparison.Quartiles;
 import dev.millrace.bench.comparison.RatioSummary;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Collectors;
 
 /**
- * Collects the measurements, and renders them as tables and a chart.
+ * Collects the measurements, and renders them as one table, with the worst ratio first.
  *
  * <p>Owned by: the benchmark's main thread.
  */
 final class Results {
-  private final List<String> contenders;
-  private final Map<Kind, List<Comparison>> rows = new EnumMap<>(Kind.class);
+  /** A request above this ratio counts as a gap. */
+  private static final double GAP = 1.25;
 
-  /**
-   * Creates empty results.
-   *
-   * @param contenders the titles of the servers. The reported ratios compare the first server with
-   *     the best reference server
-   */
+  private record Row(Kind kind, Comparison measured, Quartiles ratio) {}
+
+  private final List<String> contenders;
+  private final List<Row> rows = new ArrayList<>();
+
+  /** The ratios compare the first of the {@code contenders} with the best peer. */
   Results(List<String> contenders) {
     this.contenders = contenders;
   }
 
-  void add(Kind kind, Comparison row) {
-    rows.computeIfAbsent(kind, _ -> new ArrayList<>()).add(row);
-  }
-
-  double ratio(Comparison row) {
-    return row.ratioToBestPeer(contenders.getFirst(), Figure.CPU_TIME).median();
-  }
-
-  private List<Comparison> slowestFirst(List<Comparison> comparisons) {
-    return comparisons.stream().sorted(Comparator.comparingDouble(this::ratio).reversed()).toList();
-  }
-
-  private List<Comparison> all() {
-    return slowestFirst(rows.values().stream().flatMap(List::stream).toList());
+  /** Adds a row, and returns its ratio. */
+  double add(Kind kind, Comparison measured) {
+    Figure figure = kind == Kind.TOOL ? Figure.WALL_TIME : Figure.CPU_TIME;
+    Quartiles ratio = measured.ratioToBestPeer(contenders.getFirst(), figure);
+    rows.add(new Row(kind, measured, ratio));
+    rows.sort(Comparator.comparingDouble(row -> -row.ratio.median()));
+    return ratio.median();
   }
 
   String markdown() {
     List<String> summary = new ArrayList<>();
-    StringBuilder tables = new StringBuilder();
-    String head = "request | " + String.join(" | ", contenders) + " | ratio";
-    rows.forEach((kind, comparisons) -> {
-      summary.add(summary(kind.title(), comparisons));
-      List<String> lines =
-          slowestFirst(comparisons).stream().map(row -> line(row, Figure.CPU_TIME)).toList();
-      tables.append(Markdown.table(kind.title() + ": µs of CPU time", head, lines));
-    });
-    if (!rows.isEmpty()) {
-      summary.add(summary("All", all()));
+    for (Kind kind : Kind.values()) {
+      summarize(kind.title(), rows.stream().filter(row -> row.kind == kind).toList(), summary);
     }
-    List<String> rates =
-        rows.getOrDefault(Kind.APPLICATION, List.of()).stream()
-            .map(row -> line(row, Figure.THROUGHPUT))
-            .toList();
+    summarize("All", rows, summary);
     return Markdown.table(
             "CPU time, to the better peer's",
-            "kind | rows | geometric mean | above 1.0 | highest",
+            "kind | rows | geometric mean | above " + GAP + " | highest",
             summary)
-        + tables
-        + Markdown.table("Applications: per second", head, rates);
+        + Markdown.table(
+            "Every row: µs of CPU time / of wall time",
+            "request | " + String.join(" | ", contenders) + " | ratio",
+            rows.stream().map(this::line).toList());
   }
 
-  private String summary(String title, List<Comparison> comparisons) {
+  private static void summarize(String title, List<Row> some, List<String> into) {
+    if (!some.isEmpty()) {
+      into.add(
+          format(
+              "%s | %d | %.2f | %d | %.2f",
+              title,
+              some.size(),
+              RatioSummary.of(some.stream().mapToDouble(row -> row.ratio.median())).geometricMean(),
+              some.stream().filter(row -> row.ratio.median() > GAP).count(),
+              some.getFirst().ratio.median()));
+    }
+  }
+
+  private String line(Row row) {
     return format(
-        "%s | %d | %.2f | %d | %.2f",
-        title,
-        comparisons.size(),
-        RatioSummary.of(comparisons.stream().mapToDouble(this::ratio)).geometricMean(),
-        comparisons.stream().filter(row -> ratio(row) > 1).count(),
-        ratio(slowestFirst(comparisons).getFirst()));
+        "`%s`%s | %s",
+        row.measured.title().replace("|", "\\|"),
+        Markdown.cells(contenders, each -> cell(row.measured, each)),
+        row.ratio.markdown());
   }
 
-  private String line(Comparison row, Figure figure) {
-    String cells =
-        contenders.stream()
-            .map(each -> row.has(each) ? format("%.2f", row.median(each, figure::of)) : "")
-            .collect(Collectors.joining(" | "));
-    return format(
-        "`%s` | %s | %s",
-        row.title().replace("|", "\\|"),
-        cells,
-        row.ratioToBestPeer(contenders.getFirst(), figure).markdown());
-  }
-
-  String chart() {
-    return SortedChart.svg(all().stream().map(row -> Map.entry(row.title(), ratio(row))).toList());
+  private static String cell(Comparison measured, String contender) {
+    return measured.has(contender)
+        ? format(
+            "%,.2f / %,.2f",
+            measured.median(contender, Figure.CPU_TIME::of),
+            measured.median(contender, Figure.WALL_TIME::of))
+        : "";
   }
 }

@@ -77,7 +77,7 @@ final class Template {
     List<List<String>> all = new ArrayList<>();
     for (int number = first; number < first + count; number++) {
       // Stepping by a prime visits every key, in an order different from the order of creation.
-      int key = (int) (number * 7919L % KEYS);
+      long key = number * 7919L;
       for (List<String> words : commands) {
         all.add(words.stream().map(word -> fill(word, key)).toList());
       }
@@ -85,17 +85,17 @@ final class Template {
     return Batch.of(all);
   }
 
-  private String fill(String word, int key) {
+  private String fill(String word, long key) {
     String value = named.get(word);
     return value != null
         ? value
         : FIELD.matcher(word).replaceAll(field -> Matcher.quoteReplacement(fill(field, key)));
   }
 
-  private String fill(MatchResult field, int key) {
+  private String fill(MatchResult field, long key) {
     int size = field.group(2).isEmpty() ? KEYS : Integer.parseInt(field.group(2));
     return switch (field.group(1)) {
-      case "k" -> Integer.toString(key % size);
+      case "k" -> Long.toString(key % size);
       case "r" -> Integer.toString(random.nextInt(size));
       case "v" -> text(size, 'a', 10);
       default -> text(size, 0, 256);

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.List;
 import java.util.stream.Stream;
+import javax.net.SocketFactory;
 
 /**
  * A connection that counts replies, and throws on an error reply.
@@ -34,7 +35,11 @@ final class Wire implements Closeable {
   private int received;
 
   Wire(int port) throws IOException {
-    socket = new Socket(InetAddress.getLoopbackAddress(), port);
+    this(SocketFactory.getDefault(), port);
+  }
+
+  Wire(SocketFactory sockets, int port) throws IOException {
+    socket = sockets.createSocket(InetAddress.getLoopbackAddress(), port);
     socket.setTcpNoDelay(true);
     socket.setSoTimeout(TIMEOUT_MILLIS);
     // Avoid TIME_WAIT, so that one connection per request does not exhaust the ports.

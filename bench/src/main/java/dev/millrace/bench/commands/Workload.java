@@ -10,14 +10,19 @@ import java.util.Set;
  *     its first argument, for example as {@code config|get} and {@code config}
  */
 record Workload(Kind kind, String title, Set<String> commands, Opener opener) {
-  /** The workload categories, in measurement order. Each has its own table in the report. */
+  /** The workload categories, in measurement order. */
   enum Kind {
     DATA("Commands on data"),
+    MODULE("Types of modules, to a core command"),
+    RESP3("Commands over RESP3"),
+    TLS("Commands over TLS"),
     SCRIPT("Scripts and functions"),
     MONITOR("Commands of monitors and client libraries"),
     CONNECTIONS("Several connections, or one request at a time"),
     APPLICATION("Applications"),
-    CLUSTER("A cluster node");
+    SERVICE("The change stream and the HTTP port"),
+    CLUSTER("A cluster node"),
+    TOOL("Tools, by wall time");
 
     private final String title;
 
@@ -34,7 +39,7 @@ record Workload(Kind kind, String title, Set<String> commands, Opener opener) {
      * server.
      */
     boolean usesDataset() {
-      return this != CONNECTIONS && this != APPLICATION;
+      return this != CONNECTIONS && this != APPLICATION && this != SERVICE;
     }
   }
 

@@ -1,5 +1,6 @@
 /**
- * Compares the CPU time of every command with Redis and Valkey. Run it with {@code bench/commands}.
+ * Times every command, service and tool, compared with Redis and Valkey. Run it with {@code
+ * bench/commands}.
  */
 @NullMarked
 package dev.millrace.bench.commands;

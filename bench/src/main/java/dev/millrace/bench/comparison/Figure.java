@@ -5,6 +5,8 @@ public enum Figure {
   THROUGHPUT,
   /** CPU time per request. */
   CPU_TIME,
+  /** Wall time per request. */
+  WALL_TIME,
   /** CPU usage in percent of one core. */
   CPU_SHARE,
   P50,
@@ -15,6 +17,7 @@ public enum Figure {
     return switch (this) {
       case THROUGHPUT -> sample.requestsPerSecond();
       case CPU_TIME -> sample.cpuMicros();
+      case WALL_TIME -> 1e6 / sample.requestsPerSecond();
       case CPU_SHARE -> sample.cpuPercent();
       case P50 -> sample.run().latency().p50();
       case P99 -> sample.run().latency().p99();

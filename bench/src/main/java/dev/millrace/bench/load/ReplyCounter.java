@@ -3,8 +3,8 @@ package dev.millrace.bench.load;
 import java.nio.ByteBuffer;
 
 /**
- * Counts complete RESP2 replies in a byte stream that may be split anywhere, skipping bulk
- * payloads. An error reply aborts the run, because timing rejected requests is meaningless.
+ * Counts complete RESP replies in a byte stream that may be split anywhere, skipping bulk payloads.
+ * An error reply aborts the run, because timing rejected requests is meaningless.
  *
  * <p>Owned by: one generator thread.
  */
@@ -73,21 +73,22 @@ public final class ReplyCounter {
     if (type == '-') {
       throw new IllegalStateException("the server replied: " + line);
     }
-    if (type == '$' || type == '*') {
+    boolean isText = type == '$' || type == '=';
+    if (isText || type == '*' || type == '~' || type == '%') {
       long length = Long.parseLong(line, 1, line.length() - 1, 10);
       line.setLength(0);
-      if (type == '*' && length > 0) {
-        valuesLeft += length - 1;
+      if (!isText && length > 0) {
+        valuesLeft += (type == '%' ? 2 * length : length) - 1;
         return 0;
       }
-      if (type == '$' && length >= 0) {
+      if (isText && length >= 0) {
         skip = length + 2;
         return 0;
       }
       return end();
     }
-    if (type != '+' && type != ':') {
-      throw new IllegalStateException("not a RESP2 reply: " + line);
+    if ("+:,_#".indexOf(type) < 0) {
+      throw new IllegalStateException("not a RESP reply: " + line);
     }
     line.setLength(0);
     return end();

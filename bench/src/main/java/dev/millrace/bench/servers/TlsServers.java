@@ -2,9 +2,17 @@ package dev.millrace.bench.servers;
 
 import dev.millrace.process.ServerProcess;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.CertificateFactory;
 import java.util.ArrayList;
 import java.util.List;
+import javax.net.SocketFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
 
 /** Adds a TLS port to servers. The plaintext port is still used for setup and INFO. */
 public final class TlsServers {
@@ -60,6 +68,24 @@ public final class TlsServers {
   /** Returns the TLS port that {@link #of} assigned to a server. */
   public static int port(Contender server) {
     return Integer.parseInt(value(server, PORT));
+  }
+
+  /** Makes sockets that trust the certificate that {@link #of} gave to a server. */
+  public static SocketFactory sockets(Contender server) throws IOException {
+    try (InputStream file = Files.newInputStream(Path.of(value(server, "--tls-cert-file")))) {
+      KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
+      trusted.load(null, null);
+      trusted.setCertificateEntry(
+          "server", CertificateFactory.getInstance("X.509").generateCertificate(file));
+      TrustManagerFactory trust =
+          TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+      trust.init(trusted);
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(null, trust.getTrustManagers(), null);
+      return context.getSocketFactory();
+    } catch (GeneralSecurityException e) {
+      throw new IOException("cannot trust the certificate of " + server.title(), e);
+    }
   }
 
   private static String value(Contender server, String directive) {

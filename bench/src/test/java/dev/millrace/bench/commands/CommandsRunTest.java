@@ -3,6 +3,7 @@ package dev.millrace.bench.commands;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.bench.ScriptRun;
+import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.PlainClient;
 import dev.millrace.engine.testing.LiveServer;
 import java.io.ByteArrayOutputStream;
@@ -15,7 +16,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests the workload catalog of the per-command benchmark, and runs the benchmark at minimal size.
@@ -38,7 +40,7 @@ class CommandsRunTest {
               .stream().map(name -> new String((byte[]) name, StandardCharsets.US_ASCII)).toList();
     }
     Set<String> measured =
-        Catalog.workloads().stream()
+        Catalog.workloads(Catalog.Inputs.MAIN).stream()
             .flatMap(each -> each.commands().stream())
             .collect(Collectors.toSet());
 
@@ -69,22 +71,24 @@ class CommandsRunTest {
   @Tag("long")
   void theTurnsShouldBeginAfterTheRehearsal() {
     long start = System.nanoTime();
-    ScriptRun run = run(SHORT + "--only ^GET --millrace warm-up=yes");
+    ScriptRun run = run(SHORT + "--only ^GET.s --millrace warm-up=yes");
     assertThat(run.success() + run.progress()).contains("GET", "Millrace rehearses");
     assertThat((System.nanoTime() - start) / 1e9).as("seconds, with the wait").isGreaterThan(60);
   }
 
-  @Test
+  @ParameterizedTest
+  @EnumSource
   @Tag("server")
   @Tag("long")
-  void everyWorkloadShouldRunWithoutErrors(@TempDir Path directory) {
-    Path chart = directory.resolve("chart.svg");
+  void everyWorkloadShouldRunWithoutErrors(Catalog.Inputs inputs) {
+    // Only the launcher has all plugins and the tools.
+    Contender checkout =
+        Contender.millrace(Path.of("..", "millrace")).with(Contender.words("--warm-up no"));
+    String report =
+        ScriptRun.of(checkout, "commands " + SHORT + "--megabytes 1 --inputs " + inputs).success();
 
-    String report = run(SHORT + "--chart " + chart).success();
-
-    assertThat(report)
-        .contains("| All | " + Catalog.workloads().size() + " |", "Applications: per second");
-    assertThat(chart).content().contains("HGETALL H100</title>", "0 &lt;H100");
+    int rows = Catalog.workloads(inputs).size() + Catalog.tools().size();
+    assertThat(report).contains("| All | " + rows + " |");
   }
 
   @Test
