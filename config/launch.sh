@@ -24,7 +24,7 @@ is_voter() {
 # launch COMMAND …: replaces the shell with that Millrace command.
 #   $java   the java executable           $flags  the directory of the *.flags files
 #   $lib    the directory of the jar      $cache  the server's AOT cache, used if it exists
-#   $voter_cache  the voters' AOT cache; without it they use the server's
+#   $voter_cache  the voters' AOT cache; without it they use the server's. The tools' cache lies beside the server's
 launch() {
   command=${1:-}
   ! is_voter "$@" || command=voter
@@ -35,7 +35,6 @@ launch() {
         # shellcheck disable=SC2086
         set -- "@$flags/server.flags" ${MILLRACE_JAVA_OPTS:-} \
           -cp "$lib/*" dev.millrace.engine.server.MillraceServer "$@"
-        [ ! -t 1 ] || set -- -Dmillrace.terminal=true "$@"
       elif [ "$command" = voter ]; then
         set_voter_class_path "$lib"
         [ ! -e "$voter_cache" ] || cache=$voter_cache
@@ -48,18 +47,23 @@ launch() {
         set -- -Xms16m -Xmx128m ${MILLRACE_JAVA_OPTS:-} \
           -cp "$lib/*" dev.millrace.engine.server.MillraceServer "$@" --sentinel
       fi
-      if [ -e "$cache" ]; then
-        set -- "-XX:AOTCache=$cache" -Xlog:aot=off -Xlog:cds=off "$@"
-      fi
       ;;
     *)
       # These commands stream large buffers. Garbage would fill the default initial heap, which scales with the machine's memory.
       case $command in backup | restore | history | aof | compare) heap="-Xms32m -Xmn16m" ;; *) heap= ;; esac
-      # The S3 client is loaded only by a command that is given a bucket.
+      # A JVM opens every jar on its class path. A backup may get its bucket from an argument file.
+      case $* in backup* | *://*) class_path="$lib/*:$lib/s3/*" ;; *) class_path="$lib/*" ;; esac
+      # These end before the C2 compiler has paid for its CPU time. TLS needs it at once (program.flags).
+      case $* in *://* | *--tls*) jit= ;; restore* | history* | aof* | check*) jit=-XX:TieredStopAtLevel=1 ;; *) jit= ;; esac
       # shellcheck disable=SC2086
-      set -- $heap -Xmx512m "-Dmillrace.server.flags=$flags/server.flags" "-Dmillrace.server.cache=$cache" \
-        "-Dmillrace.home=${home:-}" ${MILLRACE_JAVA_OPTS:-} -cp "$lib/*:$lib/s3/*" dev.millrace.tools.Millrace "$@"
+      set -- $heap $jit -Xmx512m "-Dmillrace.server.flags=$flags/server.flags" "-Dmillrace.server.cache=$cache" \
+        "-Dmillrace.home=${home:-}" ${MILLRACE_JAVA_OPTS:-} -cp "$class_path" dev.millrace.tools.Millrace "$@"
+      # A pipe may lead to a pager, which has the terminal to itself.
+      [ ! -t 2 ] || [ -p /dev/stdout ] || set -- -Dmillrace.progress=true "$@"
+      cache=${cache%server.aot}tools.aot
       ;;
   esac
+  [ ! -t 1 ] || set -- -Dmillrace.terminal=true "$@"
+  [ ! -e "$cache" ] || set -- "-XX:AOTCache=$cache" -Xlog:aot=off -Xlog:cds=off "$@"
   exec "$java" "@$flags/jvm.flags" "@$flags/program.flags" "$@"
 }

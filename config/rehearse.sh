@@ -150,6 +150,23 @@ make_cache() {
   keep_cache "$5" train try "${plain[@]}"
 }
 
+# make_tool_cache LINES JAVA FLAGS LIB CACHE: runs each tool once, on a small server and its files. All paths must be absolute.
+make_tool_cache() {
+  local training_lines=$1 class_path="$4/*" plain=("$2" "@$3/jvm.flags" "@$3/program.flags") server_flags=@$3/server.flags trained
+  uses() {
+    local lines
+    { cat "$training_lines/once.txt" && printf 'WAITAOF 1 0 0\nQUIT\n'; } | encode >"$1/requests" && send "$1/requests" "$2" &&
+      succeeds "$2" SAVE && mapfile -t lines <"$training_lines/tools.txt" && mkdir "$1/work" && cd "$1/work" &&
+      timeout "$patience_seconds" "${trained[@]}" -cp "$class_path" dev.millrace.tools.TrainingRun "${lines[@]//SERVER/127.0.0.1:$2}" >/dev/null
+  }
+  train() {
+    trained=("$@")
+    run_server uses "${plain[@]}" "$server_flags" -XX:TieredStopAtLevel=1 -cp "$class_path" dev.millrace.engine.server.MillraceServer
+  }
+  try() { "$@" -cp "$class_path" dev.millrace.tools.Millrace --version >/dev/null; }
+  keep_cache "$5" train try "${plain[@]}"
+}
+
 # succeeds PORT COMMAND: repeats a command until the reply is not an error. Fails at once if no retry can help.
 succeeds() {
   local reply deadline=$((SECONDS + patience_seconds))

@@ -18,16 +18,18 @@ import dev.millrace.tools.compare.CompareCommand;
 import dev.millrace.tools.demo.ClusterDemoCommand;
 import dev.millrace.tools.demo.DemoCommand;
 import dev.millrace.tools.store.BucketAddress;
-import java.io.Console;
+import dev.millrace.tools.terminal.StatusLine;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ParseResult;
@@ -60,12 +62,18 @@ public final class Millrace {
     // The JDK's HTTP server, which serves a backup's metrics, has no limits by default.
     System.setProperty("jdk.httpserver.maxConnections", "64");
     System.setProperty("sun.net.httpserver.maxReqTime", "10");
-    boolean terminal = Optional.ofNullable(System.console()).map(Console::isTerminal).orElse(false);
-    StandardOutput output = new StandardOutput(new FileOutputStream(FileDescriptor.out));
+    StatusLine line = new StatusLine(System.err);
+    if (Boolean.getBoolean("millrace.progress")) {
+      line.start();
+    }
+    StandardOutput output =
+        new StandardOutput(line.beside(new FileOutputStream(FileDescriptor.out)));
     // Output is buffered because dumps are long. Commands that print progress flush explicitly.
     PrintWriter out = new PrintWriter(output, false, StandardCharsets.UTF_8);
-    PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
-    int status = commandLine(out, err, terminal).execute(arguments);
+    PrintWriter err = new PrintWriter(line.beside(System.err), true, StandardCharsets.UTF_8);
+    int status =
+        commandLine(out, err, Boolean.getBoolean("millrace.terminal"), arguments)
+            .execute(arguments);
     out.flush();
     status = output.exitCode(status, err);
     if (status != 0) {
@@ -74,13 +82,16 @@ public final class Millrace {
   }
 
   /**
-   * Builds the command line with all subcommands.
+   * Builds the command line.
    *
    * @param out receives results
    * @param err receives error messages
    * @param terminal whether {@code out} is a terminal, so that lines can be redrawn in place
+   * @param intended if these begin with a subcommand, the others are left out, because building
+   *     their models is slow
    */
-  public static CommandLine commandLine(PrintWriter out, PrintWriter err, boolean terminal) {
+  public static CommandLine commandLine(
+      PrintWriter out, PrintWriter err, boolean terminal, String... intended) {
     CommandLine line =
         new CommandLine(new Millrace()) {
           @Override
@@ -91,21 +102,28 @@ public final class Millrace {
             return super.parseArgs(arguments);
           }
         };
-    line.addSubcommand(new ServerCommand());
-    line.addSubcommand(new SentinelCommand());
-    line.addSubcommand(new VoterCommand());
-    line.addSubcommand(AofCommands.commandLine(out));
-    line.addSubcommand(
-        new CommandLine(new BackupCommand(out))
-            .addSubcommand(new StatusCommand(out))
-            .addSubcommand(new SettleCommand(out))
-            .addSubcommand(new CopyCommand(out)));
-    line.addSubcommand(new HistoryCommand(out));
-    line.addSubcommand(new RestoreCommand(out));
-    line.addSubcommand(new CheckCommand(out));
-    line.addSubcommand(new CompareCommand(out));
-    line.addSubcommand(new DemoCommand(out, terminal));
-    line.addSubcommand(new ClusterDemoCommand(out, terminal));
+    Map<String, Supplier<Object>> subcommands = new LinkedHashMap<>();
+    subcommands.put("server", ServerCommand::new);
+    subcommands.put("sentinel", SentinelCommand::new);
+    subcommands.put("voter", VoterCommand::new);
+    subcommands.put("aof", () -> AofCommands.commandLine(out));
+    subcommands.put(
+        "backup",
+        () ->
+            new CommandLine(new BackupCommand(out))
+                .addSubcommand(new StatusCommand(out))
+                .addSubcommand(new SettleCommand(out))
+                .addSubcommand(new CopyCommand(out)));
+    subcommands.put("history", () -> new HistoryCommand(out));
+    subcommands.put("restore", () -> new RestoreCommand(out));
+    subcommands.put("check", () -> new CheckCommand(out));
+    subcommands.put("compare", () -> new CompareCommand(out));
+    subcommands.put("demo", () -> new DemoCommand(out, terminal));
+    subcommands.put("cluster-demo", () -> new ClusterDemoCommand(out, terminal));
+    if (intended.length > 0 && subcommands.containsKey(intended[0])) {
+      subcommands.keySet().retainAll(List.of(intended[0]));
+    }
+    subcommands.values().forEach(subcommand -> line.addSubcommand(subcommand.get()));
     setVersion(line);
     line.registerConverter(Path.class, Millrace::localPath);
     line.setOut(out).setErr(err);

@@ -196,6 +196,11 @@ public final class LogInspector {
    * commands, and have no gaps or overlaps (law L2). Returns the findings in offset order.
    */
   public List<Finding> verify() throws IOException {
+    return verify(() -> {});
+  }
+
+  /** As {@link #verify()}, with a call after each segment. */
+  public List<Finding> verify(Runnable progress) throws IOException {
     List<Finding> findings = new ArrayList<>();
     LogFiles files = LogFiles.list(store);
     Manifest manifest = verifyManifest(findings);
@@ -219,6 +224,7 @@ public final class LogInspector {
       } catch (NoSuchFileException deleted) {
         before = null;
       }
+      progress.run();
     }
     for (SegmentName name : torn) {
       findings.add(

@@ -1,5 +1,6 @@
 package dev.millrace.tools.aof;
 
+import dev.millrace.backlog.SystemCall;
 import dev.millrace.engine.command.CopyMarks;
 import dev.millrace.engine.snapshot.RdbEntry;
 import dev.millrace.engine.snapshot.RdbReader;
@@ -29,6 +30,8 @@ final class BaseMarks implements RdbVisitor {
 
   private static final long WINDOW_BYTES = 8 << 20;
   private static final byte[] PREFIX = CopyMarks.PREFIX.getBytes(StandardCharsets.US_ASCII);
+
+  private static final SystemCall MEMMEM = SystemCall.returningLong("memmem");
 
   private final List<BitSet> ranges = new ArrayList<>();
   private final TrialLoad unskippable;
@@ -75,17 +78,15 @@ final class BaseMarks implements RdbVisitor {
   }
 
   /**
-   * Whether these bytes contain the name prefix of slot migration marker keys. The prefix is found
-   * even in an LZF-compressed key: it has no repeated sequence, so LZF leaves it unchanged.
+   * Whether these off-heap bytes contain the name prefix of slot migration marker keys. The prefix
+   * is found even in an LZF-compressed key: it has no repeated sequence, so LZF leaves it
+   * unchanged.
    */
   static boolean containsPrefix(MemorySegment bytes) {
-    int matched = 0;
-    for (long at = 0; at < bytes.byteSize() && matched < PREFIX.length; at++) {
-      byte next = bytes.get(ValueLayout.JAVA_BYTE, at);
-      // No backtracking is needed, because the prefix's first byte occurs only once in the prefix.
-      matched = next == PREFIX[matched] ? matched + 1 : next == PREFIX[0] ? 1 : 0;
+    try (Arena arena = Arena.ofConfined()) {
+      long prefix = arena.allocateFrom(ValueLayout.JAVA_BYTE, PREFIX).address();
+      return MEMMEM.call(bytes.address(), bytes.byteSize(), prefix, PREFIX.length, 0, 0) != 0;
     }
-    return matched == PREFIX.length;
   }
 
   @Override

@@ -112,6 +112,12 @@ public abstract class Branch {
   /** Verifies the segment's checksums that cover bytes before offset {@code upTo}. */
   public abstract void verify(Segment segment, long upTo) throws IOException;
 
+  /** Begins a call of {@code verify}, on another thread if the storage allows that. */
+  Background begin(Background.Task verification) throws IOException {
+    verification.run();
+    return Background.DONE;
+  }
+
   /** A local file with the base's content. */
   public abstract Path fileOf(Base base) throws IOException;
 

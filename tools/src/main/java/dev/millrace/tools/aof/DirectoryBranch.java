@@ -35,11 +35,12 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListSet;
 
 /**
  * A {@link Branch} stored in a local directory.
  *
- * <p>Owned by: one thread.
+ * <p>Owned by: one thread. Verifications run on others.
  */
 public final class DirectoryBranch extends Branch {
   private final LogDirectory log;
@@ -51,7 +52,7 @@ public final class DirectoryBranch extends Branch {
   private final NavigableMap<Long, ReplicationId> ids = new TreeMap<>();
   private final List<BranchTimes.Page> indexedTimes = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
-  private final SortedSet<Long> suspectOffsets = new TreeSet<>();
+  private final SortedSet<Long> suspectOffsets = new ConcurrentSkipListSet<>();
   private Map<Long, List<Checksum>> ledgerChecksums = Map.of();
   private boolean beganEmpty;
   private long identity;
@@ -392,6 +393,11 @@ public final class DirectoryBranch extends Branch {
   @Override
   public Path fileOf(Base base) {
     return log.store().path(base.fileName());
+  }
+
+  @Override
+  Background begin(Background.Task verification) {
+    return Background.start(path(), verification);
   }
 
   @Override

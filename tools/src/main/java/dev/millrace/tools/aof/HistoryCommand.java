@@ -8,6 +8,7 @@ import dev.millrace.engine.offline.KeySelection;
 import dev.millrace.engine.offline.PastKeys;
 import dev.millrace.engine.offline.StreamKeys;
 import dev.millrace.engine.offline.StreamWrites;
+import dev.millrace.tools.terminal.Work;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.lang.foreign.MemorySegment;
@@ -36,8 +37,6 @@ import picocli.CommandLine.Parameters;
     },
     mixinStandardHelpOptions = true)
 public final class HistoryCommand implements Callable<Integer> {
-  /** Commands that affect every key without naming one. */
-  private static final Set<String> KEYSPACE_WIDE = Set.of("flushall", "flushdb", "swapdb");
 
   private final PrintWriter out;
 
@@ -102,7 +101,9 @@ public final class HistoryCommand implements Callable<Integer> {
             branch.isRestorable()
                 ? "# the oldest offset to restore to is " + branch.start()
                 : "# no offset can be restored");
-        list(range, keys);
+        try (Work work = Work.begin("searching the AOF", range.to() - range.from())) {
+          list(range, keys, work);
+        }
         if (hasTimeSeries && branch.isRestorable()) {
           reportWriters(range);
         }
@@ -126,7 +127,7 @@ public final class HistoryCommand implements Callable<Integer> {
     for (long offset : List.of(range.from(), range.to())) {
       RestorePoint point =
           RestorePoint.verified(range.branch(), Math.max(offset, range.branch().start()), null);
-      try (PastKeys past = PastKeys.load(point, new KeySelection(null, names))) {
+      try (PastKeys past = point.load(new KeySelection(null, names))) {
         past.writers()
             .forEach(writer ->
                 problems.add(
@@ -139,19 +140,20 @@ public final class HistoryCommand implements Callable<Integer> {
 
   private boolean isWanted(StreamCursor command, MemorySegment bytes, StreamKeys keys)
       throws IOException {
-    String first = command.length(0) > 8 ? "" : argument(command, 0).toLowerCase(Locale.ROOT);
-    if (first.equals("exec") || first.equals("ping")) {
-      if (first.equals("exec")) {
-        migration = "";
-      } else if (migration.isEmpty() && command.count() == 2) {
-        migration = migrationNote(argument(command, 1));
+    if (command.isNamed("exec")) {
+      migration = "";
+      return false;
+    }
+    if (command.isNamed("ping")) {
+      if (command.isInTransaction() && migration.isEmpty() && command.count() == 2) {
+        migration = migrationNote(command.text(1));
       }
       return false;
     }
     hasTimeSeries |=
         command.length(0) > 3 && (command.at(0, 0) | ' ') == 't' && command.at(0, 2) == '.';
-    if (first.equals("select")) {
-      database = argument(command, 1);
+    if (command.isNamed("select")) {
+      database = command.text(1);
       return false;
     }
     for (byte[] name : names) {
@@ -159,7 +161,8 @@ public final class HistoryCommand implements Callable<Integer> {
         return true;
       }
     }
-    return KEYSPACE_WIDE.contains(first);
+    // These affect every key without naming one.
+    return command.isNamed("flushall") || command.isNamed("flushdb") || command.isNamed("swapdb");
   }
 
   /**
@@ -179,35 +182,18 @@ public final class HistoryCommand implements Callable<Integer> {
   /** Whether any argument equals the key name. This cheap check rules out most commands. */
   private static boolean mentions(StreamCursor command, byte[] name) {
     for (int index = 1; index < command.count(); index++) {
-      if (command.length(index) == name.length && isName(command, index, name)) {
+      if (command.is(index, name)) {
         return true;
       }
     }
     return false;
   }
 
-  private static boolean isName(StreamCursor command, int index, byte[] name) {
-    for (int i = 0; i < name.length; i++) {
-      if (command.at(index, i) != name[i]) {
-        return false;
-      }
-    }
-    return true;
-  }
-
-  private static String argument(StreamCursor command, int index) {
-    StringBuilder text = new StringBuilder();
-    for (int i = 0; i < command.length(index); i++) {
-      text.append((char) command.at(index, i));
-    }
-    return text.toString();
-  }
-
   private static MemorySegment bytesOf(StreamCursor command, MemorySegment bytes) {
     return bytes.asSlice(command.start(), command.end() - command.start());
   }
 
-  private void list(StreamRange range, StreamKeys keys) throws IOException {
+  private void list(StreamRange range, StreamKeys keys, Work work) throws IOException {
     Branch branch = range.branch();
     before = null;
     after = branch.times().lastUpTo(range.from());
@@ -226,6 +212,7 @@ public final class HistoryCommand implements Callable<Integer> {
           out.println("# " + LiveFiles.skipped(part.from(), part.to()));
           continue;
         }
+        Background verification = branch.begin(() -> branch.verify(segment, part.to()));
         branch.read(
             segment.start(),
             part.to(),
@@ -236,7 +223,9 @@ public final class HistoryCommand implements Callable<Integer> {
                     segment.fileName() + " has no complete command at offset " + end);
               }
             });
-        branch.verify(segment, part.to());
+        out.flush();
+        verification.await();
+        work.advance(part.to() - part.from());
         reached = segment.end();
       } catch (IOException e) {
         problems.add(FileErrors.of(e));

@@ -99,6 +99,10 @@ final class KeySender implements AutoCloseable {
 
   /** Returns when every key added so far was acknowledged. */
   void flush() throws IOException {
+    if (batch.isEmpty()) {
+      // The session would count an empty exchange as a sign of life.
+      return;
+    }
     try {
       deliver(first, batch, false, 0);
     } catch (IOException e) {

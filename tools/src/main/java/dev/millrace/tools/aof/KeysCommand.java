@@ -11,6 +11,7 @@ import dev.millrace.engine.snapshot.RdbReader;
 import dev.millrace.engine.snapshot.RdbSizes;
 import dev.millrace.tools.bucket.Downloads;
 import dev.millrace.tools.bucket.Progress;
+import dev.millrace.tools.terminal.Work;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.channels.FileChannel;
@@ -155,7 +156,8 @@ final class KeysCommand implements Callable<Integer> {
     try (FileChannel file = FileChannel.open(path);
         RdbReader reader = new RdbReader(file, Integer.MAX_VALUE, true);
         TrialLoad loader = new TrialLoad();
-        KeySelection.Filter filter = selection.new Filter()) {
+        KeySelection.Filter filter = selection.new Filter();
+        Work work = Work.begin("reading the keys", file.size())) {
       long size = file.size();
       Progress progress = new Progress(report::progress);
       LongFunction<String> line =
@@ -165,6 +167,7 @@ final class KeysCommand implements Callable<Integer> {
               reader,
               loader,
               (entry, type, keyBytes) -> {
+                work.advance(keyBytes);
                 progress.add(keyBytes, line);
                 if (filter.matches(entry.keyAddress(), entry.keyLength())) {
                   target.key(entry, type, keyBytes);

@@ -78,7 +78,7 @@ final class OwnedKeys implements AutoCloseable {
 
   private void decide(KeySelection selection) throws IOException {
     for (ShardMoves shard : moves) {
-      shards.add(new Shard(shard, PastKeys.load(shard.point(), selection), new BitSet()));
+      shards.add(new Shard(shard, shard.point().load(selection), new BitSet()));
     }
     for (Shard shard : shards) {
       shard.keys.forEach(key -> {

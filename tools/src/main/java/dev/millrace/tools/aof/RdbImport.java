@@ -5,6 +5,7 @@ import dev.millrace.engine.offline.PastKeys;
 import dev.millrace.engine.offline.RdbFile;
 import dev.millrace.engine.snapshot.RdbReader;
 import dev.millrace.tools.bucket.Progress;
+import dev.millrace.tools.terminal.Work;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,9 +52,9 @@ final class RdbImport {
         sender.requireDatabase(highestDatabase);
       }
       for (RestoredKeys.Turn turn : turns) {
-        KeyBatches.read(
+        pass(
+            "restoring the keys",
             file,
-            choice.selection(),
             batch -> {
               batch.forEach(key -> restored.offer(key, turn));
               restored.flush();
@@ -81,9 +82,9 @@ final class RdbImport {
     if (evictions.stream().noneMatch(each -> each.keys() > 0)) {
       return;
     }
-    KeyBatches.read(
+    pass(
+        "looking for evicted keys",
         file,
-        choice.selection(),
         batch -> {
           batch.forEach(key -> {
             if (choice.includesDatabase(key.database())) {
@@ -104,9 +105,9 @@ final class RdbImport {
 
   private KeyBatches.Metadata check(RdbFile file) throws IOException {
     KeyBatches.Metadata metadata =
-        KeyBatches.read(
+        pass(
+            "checking the file",
             file,
-            choice.selection(),
             batch -> {
               batch.forEach(this::count);
               long percent = file.percentRead();
@@ -130,6 +131,13 @@ final class RdbImport {
       throw new IOException("no key of " + path + " matched, so nothing was restored");
     }
     return metadata;
+  }
+
+  private KeyBatches.Metadata pass(String activity, RdbFile file, KeyBatches.Target target)
+      throws IOException {
+    try (Work _ = Work.begin(activity, 100, file::percentRead)) {
+      return KeyBatches.read(file, choice.selection(), target);
+    }
   }
 
   private void count(PastKeys.PastKey key) {

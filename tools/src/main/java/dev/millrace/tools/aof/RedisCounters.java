@@ -81,7 +81,7 @@ final class RedisCounters {
 
   private static PastKeys load(RestorePoint point, KeySelection selection) throws IOException {
     try {
-      return PastKeys.load(point, selection);
+      return point.load(selection);
     } catch (IOException e) {
       throw new IOException(
           "Redis would replay HINCRBY from 0 in hashes whose field expiries were changed later, and"

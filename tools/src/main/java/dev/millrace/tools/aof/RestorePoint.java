@@ -3,9 +3,11 @@ package dev.millrace.tools.aof;
 import dev.millrace.aof.ReplayTarget;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.TimeMark;
+import dev.millrace.engine.offline.KeySelection;
 import dev.millrace.engine.offline.PastKeys;
 import dev.millrace.engine.offline.PastStream;
 import dev.millrace.engine.recovery.UnitScanner;
+import dev.millrace.tools.terminal.Work;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -51,10 +53,10 @@ public record RestorePoint(
       if (segment.start() == reached && (reached < wanted || segments.isEmpty())) {
         last = segment;
         reached = Math.min(wanted, segment.end());
-        branch.verify(segment, reached);
         segments.add(segment);
       }
     }
+    verifyAll(branch, segments, reached);
     if (reached < wanted || segments.isEmpty()) {
       throw new IOException(
           branch.address()
@@ -73,6 +75,23 @@ public record RestorePoint(
         branch, base, segments, end[0], time == null ? branch.times().lastUpTo(end[0]) : time);
   }
 
+  private static void verifyAll(Branch branch, List<Branch.Segment> segments, long upTo)
+      throws IOException {
+    try (Work work = Work.begin("verifying the segments", segments.size())) {
+      List<Background> all = new ArrayList<>();
+      for (Branch.Segment segment : segments) {
+        all.add(
+            branch.begin(() -> {
+              branch.verify(segment, Math.min(upTo, segment.end()));
+              work.advance(1);
+            }));
+      }
+      for (Background each : all) {
+        each.await();
+      }
+    }
+  }
+
   /**
    * Returns the newest base at or before the offset that passes verification, or null if the stream
    * is known to start from an empty dataset.
@@ -81,7 +100,7 @@ public record RestorePoint(
     IOException problem = null;
     for (Branch.Base base : branch.bases().reversed()) {
       if (base.offset() <= offset) {
-        try {
+        try (Work _ = Work.begin("verifying the base", 0)) {
           branch.verify(base);
           return base;
         } catch (IOException e) {
@@ -135,6 +154,43 @@ public record RestorePoint(
   @Override
   public void read(int part, ReplayTarget target) throws IOException {
     branch.read(segments.get(part).start(), segments.get(part).end(), target);
+  }
+
+  /** The length of the stream after the base. */
+  long streamBytes() {
+    return offset - segments.getFirst().start();
+  }
+
+  /** Rebuilds keys as of this point, and shows the progress. */
+  PastKeys load(KeySelection selection) throws IOException {
+    // To find what some keys depend on takes one more pass.
+    try (Work work =
+        Work.begin("rebuilding the keys", (selection.isAll() ? 1 : 2) * streamBytes())) {
+      return PastKeys.load(new Shown(this, work), selection);
+    }
+  }
+
+  private record Shown(RestorePoint point, Work work) implements PastStream {
+    @Override
+    public @Nullable Path baseFile() throws IOException {
+      return point.baseFile();
+    }
+
+    @Override
+    public List<TimeMark> around(long from) {
+      return point.around(from);
+    }
+
+    @Override
+    public int parts() {
+      return point.parts();
+    }
+
+    @Override
+    public void read(int part, ReplayTarget target) throws IOException {
+      point.read(part, target);
+      work.advance(point.segments.get(part).end() - point.segments.get(part).start());
+    }
   }
 
   /** Whether this point is in the backup of one shard of a cluster. */

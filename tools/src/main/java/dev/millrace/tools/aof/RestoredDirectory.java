@@ -15,6 +15,7 @@ import dev.millrace.engine.offline.RestoredManifest;
 import dev.millrace.engine.offline.StreamCheck;
 import dev.millrace.engine.recovery.WriteTimesFile;
 import dev.millrace.tools.store.LocalFiles;
+import dev.millrace.tools.terminal.Work;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -26,6 +27,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -58,9 +60,11 @@ final class RestoredDirectory {
    * data gets only a note, because a server can be told to skip that data.
    */
   static void requireSupported(RestorePoint point, Consumer<String> notes) throws IOException {
-    try (StreamCheck check = new StreamCheck()) {
+    try (StreamCheck check = new StreamCheck();
+        Work work = Work.begin("checking the commands", point.parts())) {
       for (int part = 0; part < point.parts(); part++) {
         point.read(part, check);
+        work.advance(1);
       }
     }
     Branch.Base base = point.base();
@@ -102,7 +106,10 @@ final class RestoredDirectory {
       throws IOException {
     String name = point.branch().directoryName();
     String logName = point.branch().logName();
-    create(data, name, store -> fill(store, point, keepExpired, excluded, master));
+    long baseBytes = point.base() == null ? 0 : point.base().bytes();
+    try (Work work = Work.begin("writing the new directory", baseBytes + point.streamBytes())) {
+      create(data, name, store -> fill(store, point, keepExpired, excluded, master, work));
+    }
     return (name.equals(Branch.DIRECTORY) ? "" : " --appenddirname " + name)
         + (logName.equals("appendonly.aof") ? "" : " --appendfilename " + logName);
   }
@@ -133,14 +140,17 @@ final class RestoredDirectory {
       RestorePoint point,
       boolean keepExpired,
       ExcludedKeys excluded,
-      @Nullable ReplicationId master)
+      @Nullable ReplicationId master,
+      Work work)
       throws IOException {
     Manifest manifest = Manifest.EMPTY;
+    List<Background> fsyncs = new ArrayList<>();
     Branch.Base base = point.base();
     if (base != null) {
       BaseName baseName = new BaseName(base.offset());
       point.branch().copy(base, store.path(baseName.fileName()));
-      store.sync(baseName.fileName());
+      fsyncs.add(Background.start(store.directory(), () -> store.sync(baseName.fileName())));
+      work.advance(base.bytes());
       manifest = manifest.withBase(baseName);
     }
     for (Branch.Segment segment : point.segments()) {
@@ -158,9 +168,13 @@ final class RestoredDirectory {
           }
           out.flush();
         }
-        copy.force(false);
       }
+      fsyncs.add(Background.start(store.directory(), () -> store.sync(segment.fileName())));
+      work.advance(segment.end() - segment.start());
       manifest = manifest.plus(new SegmentName(segment.start()));
+    }
+    for (Background fsync : fsyncs) {
+      fsync.await();
     }
     SuspectCommands.mark(
         store,
@@ -174,7 +188,7 @@ final class RestoredDirectory {
   }
 
   private static void persistExpired(RestorePoint point, OutputStream out) throws IOException {
-    try (PastKeys keys = PastKeys.load(point, KeySelection.all())) {
+    try (PastKeys keys = point.load(KeySelection.all())) {
       long now = System.currentTimeMillis();
       keys.forEach(key -> {
         if (key.isExpiredAt(now) && point.wasAlive(key)) {

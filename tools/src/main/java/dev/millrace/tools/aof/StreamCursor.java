@@ -71,11 +71,24 @@ final class StreamCursor {
 
   /** Whether the command has this name, which must be given in lower case. */
   boolean isNamed(String name) {
-    boolean same = lengths[0] == name.length();
-    for (int i = 0; same && i < name.length(); i++) {
-      same = (at(0, i) | 0x20) == name.charAt(i);
+    if (name.length() <= Long.BYTES) {
+      return commands.isNamed(name);
     }
-    return same;
+    return lengths[0] == name.length() && text(0).equalsIgnoreCase(name);
+  }
+
+  /** Whether the command is between a MULTI and its EXEC. */
+  boolean isInTransaction() {
+    return commands.isInTransaction();
+  }
+
+  /** Whether an argument has these bytes. Keys differ mostly at their ends. */
+  boolean is(int argument, byte[] value) {
+    int left = lengths[argument] == value.length ? value.length : -1;
+    while (left > 0 && at(argument, left - 1) == value[left - 1]) {
+      left--;
+    }
+    return left == 0;
   }
 
   /** Whether this is a stock master's message about nodes or slots, which changes no key. */

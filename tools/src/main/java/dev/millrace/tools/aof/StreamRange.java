@@ -7,15 +7,12 @@ import dev.millrace.engine.offline.StreamWrites;
 import dev.millrace.engine.recovery.RdbAux;
 import java.io.EOFException;
 import java.io.IOException;
-import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.function.LongConsumer;
 
 /** The commands of a {@link Branch} that lie entirely within the offsets {@code [from, to)}. */
 record StreamRange(Branch branch, long from, long to) {
-  private static final int CHUNK_BYTES = 64 << 10;
 
   /** The number of segment bytes to memory-map or decompress at a time. */
   private static final long PIECE_BYTES = 8 << 20;
@@ -87,12 +84,15 @@ record StreamRange(Branch branch, long from, long to) {
   private void read(Branch.Segment segment, StreamWrites writes, LongConsumer progress)
       throws IOException {
     long end = Math.min(to, segment.end());
-    branch.verify(segment, end);
+    Background verification = branch.begin(() -> branch.verify(segment, end));
     try {
-      for (long at = segment.start(); at < end; at += PIECE_BYTES) {
-        long pieceEnd = Math.min(end, at + PIECE_BYTES);
-        branch.read(segment, at, pieceEnd, (_, bytes) -> feed(bytes, writes));
-        progress.accept(pieceEnd - at);
+      // A piece begins with the command that the one before has cut short.
+      for (long reached = segment.start(); reached < end; ) {
+        long at = writes.offset();
+        long pieceEnd = Math.min(end, reached + Math.max(PIECE_BYTES, reached - at));
+        branch.read(segment, at, pieceEnd, (_, bytes) -> writes.decodeInPlace(bytes));
+        progress.accept(pieceEnd - reached);
+        reached = pieceEnd;
       }
       // Allow an incomplete command only at the end of the range, where a server may still be
       // writing.
@@ -104,15 +104,9 @@ record StreamRange(Branch branch, long from, long to) {
           "cannot read %s of %s at offset %d: %s"
               .formatted(segment.fileName(), branch.address(), writes.offset(), FileErrors.of(e)),
           e);
-    }
-  }
-
-  private static void feed(MemorySegment bytes, StreamWrites writes) throws IOException {
-    byte[] chunk = new byte[CHUNK_BYTES];
-    for (long at = 0; at < bytes.byteSize(); at += CHUNK_BYTES) {
-      int length = (int) Math.min(CHUNK_BYTES, bytes.byteSize() - at);
-      MemorySegment.copy(bytes, ValueLayout.JAVA_BYTE, at, chunk, 0, length);
-      writes.decode(chunk, length);
+    } finally {
+      // A wrong checksum explains any other failure.
+      verification.await();
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.millrace.tools.aof;
 
 import dev.millrace.aof.files.DirectoryLock;
+import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.repair.LogTruncation;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.recovery.UnitScanner;
@@ -117,6 +118,16 @@ final class TruncateCommand implements Callable<Integer> {
   private int truncate(LogDirectory log, long before, long offset) throws IOException {
     if (offset > before) {
       throw new IOException("the AOF ends at offset " + before + ", before " + offset);
+    }
+    Manifest manifest = log.manifest();
+    if (manifest != null && manifest.base() != null && manifest.base().offset() > offset) {
+      throw new IOException(
+          "nothing was discarded: the AOF was rewritten at offset %d, after %d. To go back by an older base, run: millrace restore %s NEW --to-offset %d"
+              .formatted(
+                  manifest.base().offset(),
+                  offset,
+                  RestoreCommand.shellWord(directory.toString()),
+                  offset));
     }
     long end =
         LogTruncation.truncate(

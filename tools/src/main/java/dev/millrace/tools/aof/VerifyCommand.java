@@ -6,6 +6,7 @@ import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.repair.LogInspector;
 import dev.millrace.aof.repair.LogInspector.Finding;
 import dev.millrace.aof.repair.LogInspector.SegmentReport;
+import dev.millrace.tools.terminal.Work;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
@@ -75,17 +76,20 @@ final class VerifyCommand implements Callable<Integer> {
     out.println("Backup  " + branch.address());
     Set<String> problems = new LinkedHashSet<>(branch.problems());
     for (Branch.Base base : branch.bases()) {
-      try {
+      try (Work _ = Work.begin("verifying " + base.fileName(), 0)) {
         branch.verify(base);
       } catch (IOException e) {
         report(branch, base.fileName(), e, problems);
       }
     }
-    for (Branch.Segment segment : branch.segments()) {
-      try {
-        branch.verify(segment, segment.end());
-      } catch (IOException e) {
-        report(branch, segment.fileName(), e, problems);
+    try (Work work = Work.begin("verifying the segments", branch.segments().size())) {
+      for (Branch.Segment segment : branch.segments()) {
+        try {
+          branch.verify(segment, segment.end());
+        } catch (IOException e) {
+          report(branch, segment.fileName(), e, problems);
+        }
+        work.advance(1);
       }
     }
 
@@ -130,7 +134,10 @@ final class VerifyCommand implements Callable<Integer> {
               + ledger.error()
               + ": checking only that commands are complete, not checksums");
     }
-    List<Finding> findings = new ArrayList<>(LiveFiles.retrying(inspector::verify));
+    List<Finding> findings;
+    try (Work work = Work.begin("verifying the segments", segments.size())) {
+      findings = new ArrayList<>(LiveFiles.retrying(() -> inspector.verify(() -> work.advance(1))));
+    }
     for (SegmentReport report : segments) {
       SegmentName name = report.segment().name();
       if (!log.store().exists(name.fileName()) && !log.store().exists(name.compressedFileName())) {
@@ -138,7 +145,7 @@ final class VerifyCommand implements Callable<Integer> {
       }
     }
     for (BaseInfo base : bases) {
-      try {
+      try (Work _ = Work.begin("verifying " + base.path().getFileName(), 0)) {
         BaseCheck.of(base, ledger.records()).ifPresent(findings::add);
       } catch (NoSuchFileException replaced) {
         printDeleted(String.valueOf(base.path().getFileName()));

@@ -7,6 +7,7 @@ import dev.millrace.engine.offline.StreamKeys;
 import dev.millrace.engine.offline.StreamWrites;
 import dev.millrace.engine.offline.WritesByPrefix;
 import dev.millrace.tools.bucket.Progress;
+import dev.millrace.tools.terminal.Work;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -44,13 +45,17 @@ final class WriteCounts {
   void add(List<StreamRange> ranges, Consumer<String> report) throws IOException {
     long megabytes = ranges.stream().mapToLong(range -> range.to() - range.start()).sum() >> 20;
     Progress progress = new Progress(report);
-    try (StreamKeys keys = new StreamKeys()) {
+    try (StreamKeys keys = new StreamKeys();
+        Work work = Work.begin("counting the writes", megabytes << 20)) {
       for (StreamRange range : ranges) {
         add(
             range,
             keys.commands(),
             report,
-            bytes -> progress.add(bytes, done -> "read " + done + " of " + megabytes + " MB"));
+            bytes -> {
+              work.advance(bytes);
+              progress.add(bytes, done -> "read " + done + " of " + megabytes + " MB");
+            });
       }
     }
   }

@@ -5,6 +5,7 @@ import dev.millrace.backlog.ReplicationId;
 import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.LiveFiles;
 import dev.millrace.tools.aof.Timeline;
+import dev.millrace.tools.terminal.Work;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.Channels;
@@ -28,10 +29,12 @@ import org.jspecify.annotations.Nullable;
 final class BackupCopy {
   private final Branch source;
   private final BackupTarget target;
+  private final Work work;
   private final Iterator<TimeMark> marks;
   private @Nullable TimeMark nextMark;
 
-  private BackupCopy(Branch source, BackupTarget target) throws IOException {
+  private BackupCopy(Branch source, BackupTarget target, Work work) throws IOException {
+    this.work = work;
     this.source = source;
     this.target = target;
     marks = source.times().from(source.start());
@@ -63,9 +66,10 @@ final class BackupCopy {
         throw new IOException(branch.address() + " is not a backup: it lacks a base or a ledger");
       }
       report.accept("copying " + branch.address());
-      try (LiveFiles files = new LiveFiles()) {
+      try (LiveFiles files = new LiveFiles();
+          Work work = Work.begin("copying the backup", branch.end() - branch.start())) {
         files.hold(branch, branch.bases(), branch.segments());
-        BackupCopy copy = new BackupCopy(branch, target);
+        BackupCopy copy = new BackupCopy(branch, target, work);
         if (i >= copied.size()) {
           Branch.Base base = branch.bases().getFirst();
           target.begin(
@@ -147,6 +151,7 @@ final class BackupCopy {
           public void write(byte[] bytes, int offset, int length) throws IOException {
             writer.append(Arrays.copyOfRange(bytes, offset, offset + length), length);
             writer.commit(marksUpTo(writer.received()));
+            work.advance(length);
           }
         };
     source.copy(writer.received(), end, Channels.newChannel(stream));

@@ -10,6 +10,7 @@ import dev.millrace.tools.aof.RestorePoint;
 import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.resp.RespConnection;
 import dev.millrace.tools.store.LocalFiles;
+import dev.millrace.tools.terminal.Work;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -265,7 +266,9 @@ final class ShardBackup {
     if (start != null && start.isResumed()) {
       report.accept("resuming at byte " + start.position() + " of " + start.base().bytes());
     }
-    target.begin(sync.id(), sync.offset(), 0, dataset);
+    try (Work _ = Work.begin("copying the dataset", 0)) {
+      target.begin(sync.id(), sync.offset(), 0, dataset);
+    }
   }
 
   private record Session(
@@ -278,6 +281,22 @@ final class ShardBackup {
       BaseRenewal renewal) {}
 
   private void follow(Session session, ReplicationLink.WaitCallback onWait) throws IOException {
+    long from = session.writer.received();
+    try (Work work = plan.once() ? Work.begin("copying the stream", 0) : null) {
+      follow(
+          session,
+          onWait,
+          () -> {
+            if (work != null) {
+              work.update(
+                  session.writer.received() - from, session.clock.firstSampledOffset() - from);
+            }
+          });
+    }
+  }
+
+  private void follow(Session session, ReplicationLink.WaitCallback onWait, Runnable progress)
+      throws IOException {
     BranchWriter writer = session.writer;
     byte[] buffer = new byte[BUFFER_BYTES];
     long committedNanos = System.nanoTime() - COMMIT_NANOS;
@@ -305,6 +324,7 @@ final class ShardBackup {
           plan.end().arrived(target, System.nanoTime());
         }
       }
+      progress.run();
       store(session, buffer, session.link.read(buffer, 0, buffer.length));
       // A request for an acknowledgement is not seen while it is held.
       if (writer.takeAckRequest() || session.renewal.awaitsOffset() || isMasterShuttingDown) {

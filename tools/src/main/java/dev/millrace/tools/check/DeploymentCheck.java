@@ -6,6 +6,7 @@ import dev.millrace.tools.resp.InfoText;
 import dev.millrace.tools.resp.Login;
 import dev.millrace.tools.resp.Session;
 import dev.millrace.tools.resp.SlotRange;
+import dev.millrace.tools.terminal.Work;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -102,7 +103,14 @@ final class DeploymentCheck implements AutoCloseable {
     // One period serves all masters.
     Map<Address, Sizing.Start> starts = new HashMap<>();
     forEach(server -> starts.put(server.session().address(), Sizing.Start.of(server, millrace)));
-    Thread.sleep(options.measure);
+    long beganNanos = System.nanoTime();
+    try (Work _ =
+        Work.begin(
+            "measuring the write rate",
+            options.measure.toNanos(),
+            () -> System.nanoTime() - beganNanos)) {
+      Thread.sleep(options.measure);
+    }
     forEach(server ->
         Objects.requireNonNull(starts.get(server.session().address()))
             .finish(server, millrace, options.outage));

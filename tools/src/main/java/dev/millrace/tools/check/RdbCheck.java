@@ -15,6 +15,7 @@ import dev.millrace.engine.recovery.PastDataset;
 import dev.millrace.engine.snapshot.AbsentType;
 import dev.millrace.engine.snapshot.KeyspaceLoader;
 import dev.millrace.engine.snapshot.RdbEntry;
+import dev.millrace.tools.terminal.Work;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -48,7 +49,8 @@ final class RdbCheck {
                 "--" + SkippedData.DIRECTIVE,
                 "yes"));
     try (RdbFile rdb = new RdbFile(file);
-        PastDataset trial = new PastDataset(config, Plugins.load(), EvictionPolicy.NOEVICTION)) {
+        PastDataset trial = new PastDataset(config, Plugins.load(), EvictionPolicy.NOEVICTION);
+        Work _ = Work.begin("checking the file", 100, rdb::percentRead)) {
       new RdbCheck(trial.dataset(), report).read(rdb);
     }
     report.beyondFile(

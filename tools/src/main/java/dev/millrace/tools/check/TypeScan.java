@@ -7,6 +7,7 @@ import dev.millrace.engine.snapshot.AbsentType;
 import dev.millrace.tools.resp.ErrorReply;
 import dev.millrace.tools.resp.InfoText;
 import dev.millrace.tools.resp.RespConnection;
+import dev.millrace.tools.terminal.Work;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -94,7 +95,10 @@ final class TypeScan {
       types.put(MARKS, marks);
     }
     long startNanos = System.nanoTime();
-    boolean isSample = scanAll(databases) == End.AT_LIMIT;
+    boolean isSample;
+    try (Work work = Work.begin("reading the types of keys", Math.min(keys, limit.keysMax))) {
+      isSample = scanAll(databases, work) == End.AT_LIMIT;
+    }
     if (isSample && mayFindUnsupported(info, modules, millrace)) {
       reportGap(keys, Duration.ofNanos(System.nanoTime() - startNanos));
     } else if (isSample) {
@@ -178,7 +182,8 @@ final class TypeScan {
   }
 
   /** The smallest database comes first, and leaves the rest of its share to the others. */
-  private End scanAll(Map<String, Long> databases) throws IOException, InterruptedException {
+  private End scanAll(Map<String, Long> databases, Work work)
+      throws IOException, InterruptedException {
     List<String> order =
         databases.keySet().stream().sorted(Comparator.comparing(databases::get)).toList();
     End all = End.COMPLETE;
@@ -193,13 +198,13 @@ final class TypeScan {
       if (types.containsKey(MARKS) && !examples.containsKey(MARKS)) {
         findMarkedKey();
       }
-      End end = scan(seen + (limit.keysMax - seen) / (order.size() - i));
+      End end = scan(seen + (limit.keysMax - seen) / (order.size() - i), work);
       all = end == End.COMPLETE ? all : end;
     }
     return all;
   }
 
-  private End scan(long until) throws IOException, InterruptedException {
+  private End scan(long until, Work work) throws IOException, InterruptedException {
     String cursor = "0";
     while (seen < until) {
       Reply reply = server.connection().request("SCAN", cursor, "COUNT", Integer.toString(STEP));
@@ -210,6 +215,7 @@ final class TypeScan {
         return refused("SCAN", reply);
       }
       Reply failure = countTypes(keys);
+      work.advance(keys.size());
       if (failure != null) {
         return refused("TYPE", failure);
       }

@@ -5,6 +5,7 @@ import dev.millrace.tools.resp.ErrorReply;
 import dev.millrace.tools.resp.InfoText;
 import dev.millrace.tools.resp.RespConnection;
 import dev.millrace.tools.resp.Session;
+import dev.millrace.tools.terminal.Work;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.util.ArrayList;
@@ -27,6 +28,12 @@ record DigestFetch(Session one, Session other, int timeoutSeconds) {
    * passed it, the next attempt aims further ahead.
    */
   Pair fetch(String... detail) throws IOException, InterruptedException {
+    try (Work _ = Work.begin("waiting for the servers' digests", 0)) {
+      return fetchAtOneOffset(detail);
+    }
+  }
+
+  private Pair fetchAtOneOffset(String... detail) throws IOException, InterruptedException {
     long lead = 0;
     IOException last =
         new IOException("could not get a digest from both servers at the same offset");

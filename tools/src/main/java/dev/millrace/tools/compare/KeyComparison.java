@@ -1,5 +1,6 @@
 package dev.millrace.tools.compare;
 
+import dev.millrace.tools.terminal.Work;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -55,28 +56,35 @@ final class KeyComparison {
   int run() throws IOException, InterruptedException {
     catchUp.run();
     Set<Integer> databases = new TreeSet<>(Set.of(0));
-    databases.addAll(one.databases());
-    databases.addAll(other.databases());
-    for (int number : databases) {
-      if (number != database) {
-        database = number;
-        one.select(number);
-        other.select(number);
+    long keys = 0;
+    for (Side side : List.of(one, other)) {
+      Map<Integer, Long> sizes = side.databases();
+      databases.addAll(sizes.keySet());
+      keys += sizes.values().stream().mapToLong(Long::longValue).sum();
+    }
+    try (Work work = Work.begin("comparing the keys", keys)) {
+      for (int number : databases) {
+        if (number != database) {
+          database = number;
+          one.select(number);
+          other.select(number);
+        }
+        scan(one, work, this::compare);
+        scan(other, work, page -> compare(notOnFirst(page)));
+        settle();
       }
-      scan(one, this::compare);
-      scan(other, keys -> compare(notOnFirst(keys)));
-      settle();
     }
     return report.finish();
   }
 
-  private void scan(Side side, Batch batch) throws IOException, InterruptedException {
+  private void scan(Side side, Work work, Batch batch) throws IOException, InterruptedException {
     for (Node node : side.nodes()) {
       String cursor = "0";
       do {
         Answer page = node.call("SCAN", cursor, "COUNT", Integer.toString(BATCH_KEYS));
         cursor = page.get(0).text();
         batch.accept(page.get(1).items().stream().map(Answer::text).toList());
+        work.advance(page.get(1).items().size());
         report.showProgress();
         if (suspects.size() >= SUSPECTS_MAX) {
           settle();

@@ -16,8 +16,8 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
@@ -27,7 +27,7 @@ import java.util.regex.Pattern;
  * <p>Owned by: one thread.
  */
 final class Side implements AutoCloseable {
-  private static final Pattern DATABASE = Pattern.compile("(?m)^db(\\d+):");
+  private static final Pattern DATABASE = Pattern.compile("(?m)^db(\\d+):(?:keys=(\\d{1,15}))?");
 
   private final Map<Address, Node> nodes = new LinkedHashMap<>();
   private final Node[] bySlot = new Node[SlotHashing.SLOTS];
@@ -60,16 +60,20 @@ final class Side implements AutoCloseable {
             other.nodes.values().stream().anyMatch(its -> its.session.isSameServer(node.session)));
   }
 
-  /** The databases that have keys. */
-  Set<Integer> databases() throws IOException {
-    Set<Integer> numbers = new TreeSet<>();
+  /** The number of keys in each database that has any. */
+  Map<Integer, Long> databases() throws IOException {
+    Map<Integer, Long> keys = new TreeMap<>();
     for (Node node : nodes.values()) {
       DATABASE
           .matcher(node.call("INFO", "keyspace").text())
           .results()
-          .forEach(line -> numbers.add(Integer.valueOf(line.group(1))));
+          .forEach(line ->
+              keys.merge(
+                  Integer.valueOf(line.group(1)),
+                  Long.valueOf(Objects.toString(line.group(2), "0")),
+                  Long::sum));
     }
-    return numbers;
+    return keys;
   }
 
   /** Selects a database. One that this side does not have counts as empty. */
@@ -80,7 +84,7 @@ final class Side implements AutoCloseable {
         node.session.configure("SELECT", Integer.toString(database));
       }
     } catch (ErrorReply e) {
-      if (databases().contains(database)) {
+      if (databases().containsKey(database)) {
         throw e;
       }
       lacksDatabase = true;

@@ -432,7 +432,8 @@ class AofCommandsTest {
     List<String> before = segments();
     CommandLineRun early = CommandLineRun.of("aof", "truncate", data, baseOffset() - 1);
     assertThat(early.status()).isEqualTo(1);
-    assertThat(early.err()).contains("the base is after");
+    assertThat(early.err())
+        .contains("millrace restore " + data + " NEW --to-offset " + (baseOffset() - 1));
     CommandLineRun late = CommandLineRun.of("aof", "truncate", data, Long.MAX_VALUE);
     assertThat(late.status()).isEqualTo(1);
     assertThat(late.err()).contains("the AOF ends at");

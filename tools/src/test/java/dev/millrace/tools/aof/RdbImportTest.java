@@ -246,7 +246,12 @@ class RdbImportTest {
         RdbFile file = new RdbFile(saved())) {
       sender.requireDatabase(2);
       send(target, "CONFIG SET timeout 1");
-      await().until(() -> target.infoNumber("clients", "connected_clients") == 1);
+      // As for each batch of keys that are not chosen.
+      await()
+          .until(() -> {
+            sender.flush();
+            return target.infoNumber("clients", "connected_clients") == 1;
+          });
       send(target, "CONFIG SET timeout 0");
       KeyBatches.read(
           file,

@@ -1,5 +1,6 @@
 package dev.millrace.engine.recovery;
 
+import dev.millrace.engine.memory.Memory;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 
@@ -40,6 +41,10 @@ public final class CommandScanner {
 
   private static final int ARRAY_HEADER = -1;
   private static final int LOWER_CASE = 0x20;
+  private static final long ALL_LOWER_CASE = 0x0101010101010101L * LOWER_CASE;
+  private static final short CRLF = '\n' << Byte.SIZE | '\r';
+  private static final int SHIFT_OF_LAST_CRLF = Long.SIZE - Short.SIZE;
+  private static final ValueLayout.OfLong WORD = ValueLayout.JAVA_LONG_UNALIGNED;
 
   private final Arguments arguments;
   private Expected expected = Expected.TYPE;
@@ -68,7 +73,8 @@ public final class CommandScanner {
     while (position < bytes.byteSize()) {
       if (expected == Expected.PAYLOAD) {
         skipPayload(bytes);
-      } else if (!accept(bytes.get(ValueLayout.JAVA_BYTE, position++))) {
+      } else if (!(expected == Expected.TYPE && skipWholeParts(bytes))
+          && !accept(bytes.get(ValueLayout.JAVA_BYTE, position++))) {
         return Found.NO_COMMAND;
       } else if (index == count) {
         index = ARRAY_HEADER;
@@ -110,6 +116,60 @@ public final class CommandScanner {
     return inTransaction;
   }
 
+  /**
+   * The fast path: passes each header of up to five digits, and its payload, with one read each. It
+   * leaves anything else, and the end of the input, to {@link #accept}. Returns whether it has
+   * moved.
+   */
+  private boolean skipWholeParts(MemorySegment bytes) {
+    long address = bytes.isNative() ? bytes.address() : 0;
+    long last = bytes.byteSize() - Long.BYTES;
+    long from = position;
+    while (index != count && position <= last) {
+      long header = word(bytes, address, position);
+      int value = 0;
+      int shift = Byte.SIZE;
+      for (; shift < SHIFT_OF_LAST_CRLF && isDigit((byte) (header >>> shift)); shift += Byte.SIZE) {
+        value = value * 10 + (byte) (header >>> shift) - '0';
+      }
+      if ((byte) header != (index == ARRAY_HEADER ? '*' : '$')
+          || shift == Byte.SIZE
+          || (short) (header >>> shift) != CRLF) {
+        break;
+      }
+      long start = position + shift / Byte.SIZE + Short.BYTES;
+      if (index == ARRAY_HEADER) {
+        if (value == 0) {
+          break;
+        }
+        count = value;
+        position = start;
+      } else {
+        if (start + value > last || (short) word(bytes, address, start + value) != CRLF) {
+          break;
+        }
+        if (index == 0) {
+          nameLength = value;
+          long letters = Long.reverseBytes(word(bytes, address, start) | ALL_LOWER_CASE);
+          name = letters >>> (Long.SIZE - Byte.SIZE * Math.min(value, Long.BYTES));
+        }
+        arguments.found(index, start, value);
+        position = start + value + Short.BYTES;
+      }
+      index++;
+    }
+    return position > from;
+  }
+
+  /** A read through the segment is many times slower until the JIT compiler has done its work. */
+  private static long word(MemorySegment bytes, long address, long at) {
+    return address == 0 ? bytes.get(WORD, at) : Memory.rawLong(address + at);
+  }
+
+  private static boolean isDigit(byte octet) {
+    return octet >= '0' && octet <= '9';
+  }
+
   private void skipPayload(MemorySegment bytes) {
     long end = Math.min(position + number, bytes.byteSize());
     for (long at = position; index == 0 && nameLength <= Long.BYTES && at < end; at++) {
@@ -138,7 +198,7 @@ public final class CommandScanner {
 
   private boolean digit(long before, byte octet) {
     number = before * 10 + octet - '0';
-    return next(Expected.DIGIT_OR_CR, octet >= '0' && octet <= '9' && number <= Integer.MAX_VALUE);
+    return next(Expected.DIGIT_OR_CR, isDigit(octet) && number <= Integer.MAX_VALUE);
   }
 
   private boolean endHeader() {

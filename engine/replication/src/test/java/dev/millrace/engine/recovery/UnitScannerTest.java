@@ -6,6 +6,7 @@ import dev.millrace.aof.format.StreamScanner;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -82,6 +83,38 @@ class UnitScannerTest {
       }
     }
     assertThat(found).isEqualTo(units);
+  }
+
+  /** Only a scan byte by byte never takes the fast path. */
+  @Test
+  void aScanOfAnyInputShouldFindWhatAScanByteByByteFinds() {
+    SplittableRandom random = new SplittableRandom(1);
+    List<String> names = List.of("MULTI", "exec", "SET", "", "REPLCONF", "xreadgroup");
+    for (int round = 0; round < 3000; round++) {
+      StringBuilder text = new StringBuilder();
+      for (int i = random.nextInt(6); i >= 0; i--) {
+        String name = names.get(random.nextInt(names.size()));
+        String value = "\r\n7".repeat(random.nextInt(round % 500 == 0 ? 50_000 : 40));
+        text.append(random.nextBoolean() ? command(name) : command(name, value));
+      }
+      if (random.nextBoolean()) {
+        text.setCharAt(random.nextInt(text.length()), "*$\r\n019-x".charAt(random.nextInt(9)));
+      }
+      byte[] bytes = text.toString().getBytes(StandardCharsets.ISO_8859_1);
+      StreamScanner.Pieces pieces = scanner.inPieces();
+      long expected = 0;
+      for (int at = 0; at < bytes.length; at++) {
+        boolean ends = pieces.lastUnitEnd(MemorySegment.ofArray(bytes).asSlice(at, 1)) > 0;
+        expected = ends ? at + 1 : expected;
+      }
+
+      try (Arena arena = Arena.ofConfined()) {
+        assertThat(scanner.wholeUnitsEnd(arena.allocateFrom(ValueLayout.JAVA_BYTE, bytes)))
+            .as("round %d", round)
+            .isEqualTo(expected)
+            .isEqualTo(end(text.toString()));
+      }
+    }
   }
 
   @Test

@@ -67,19 +67,36 @@ public final class KeySelection {
     private final Region glob = new Region(pattern == null ? 1 : pattern.length + 1);
     private final Set<ByteBuffer> exact = new HashSet<>();
 
+    /** Rules out most other keys without an allocation. */
+    private final BitSet hashes = new BitSet();
+
+    private final boolean isAll = isAll();
+
     public Filter() {
       if (pattern != null) {
         Memory.put(glob.address(), pattern, 0, pattern.length);
       }
-      names.forEach(name -> exact.add(ByteBuffer.wrap(name)));
+      try (Region copy =
+          new Region(1L + names.stream().mapToInt(name -> name.length).max().orElse(0))) {
+        for (byte[] name : names) {
+          exact.add(ByteBuffer.wrap(name));
+          Memory.put(copy.address(), name, 0, name.length);
+          hashes.set(shortHash(copy.address(), name.length));
+        }
+      }
+    }
+
+    private static int shortHash(long address, int length) {
+      return (char) Memory.hash(address, length);
     }
 
     public boolean matches(long address, int length) {
-      return isAll()
+      return isAll
           || (pattern != null
               && GlobPattern.matches(glob.address(), pattern.length, address, length))
           || (!slots.isEmpty() && slots.get(SlotHashing.slot(address, length)))
-          || exact.contains(Memory.view(address, length));
+          || (hashes.get(shortHash(address, length))
+              && exact.contains(Memory.view(address, length)));
     }
 
     @Override

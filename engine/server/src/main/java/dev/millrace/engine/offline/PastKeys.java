@@ -41,6 +41,9 @@ import java.util.stream.Stream;
 public final class PastKeys implements AutoCloseable {
   private static final int CHUNK_BYTES = 64 << 10;
 
+  /** Compressing takes longer than sending, but keeps a large value within the target's limits. */
+  private static final int UNCOMPRESSED_BYTES_MAX = 64 << 10;
+
   /** A key; valid until its {@link PastKeys} is closed. */
   public final class PastKey {
     private final int database;
@@ -104,7 +107,7 @@ public final class PastKeys implements AutoCloseable {
      * different {@link PastKeys}.
      */
     public boolean hasSameValue(PastKey other) throws IOException {
-      return payload().equals(other.payload());
+      return payload(true).equals(other.payload(true));
     }
 
     /** The key's expiry time in Unix milliseconds, or 0 if it has none. */
@@ -128,7 +131,8 @@ public final class PastKeys implements AutoCloseable {
      * the heap.
      */
     public void writePayload(RequestWriter out) throws IOException {
-      ByteBuffer payload = payload();
+      ByteBuffer payload =
+          payload(keyspace().inspection().memoryUsage(entry) > UNCOMPRESSED_BYTES_MAX);
       out.beginArgument(payload.remaining());
       while (payload.hasRemaining()) {
         int length = Math.min(chunk.length, payload.remaining());
@@ -142,12 +146,12 @@ public final class PastKeys implements AutoCloseable {
      * Serializes the value in DUMP format. The buffer is valid until another value of the same
      * dataset is serialized.
      */
-    private ByteBuffer payload() throws IOException {
+    private ByteBuffer payload(boolean compress) throws IOException {
       Dataset dataset = past.dataset();
       if (Entry.type(entry) == Entry.STREAM) {
         dataset.types.streams().recount(StreamType.of(entry));
       }
-      if (!dataset.payload.encode(entry, types, true)) {
+      if (!dataset.payload.encode(entry, types, compress)) {
         throw new IOException("a value is too large to send: the limit is 2 GiB");
       }
       return Memory.view(dataset.payload.address(), dataset.payload.length());

@@ -69,9 +69,13 @@ public final class RdbFile implements AutoCloseable {
     return hasMoreData;
   }
 
-  /** How far the current {@link #read} has come. */
-  public long percentRead() throws IOException {
-    return 100 * file.position() / Math.max(1, file.size());
+  /** How far the current {@link #read} has come. Any thread. */
+  public long percentRead() {
+    try {
+      return 100 * file.position() / Math.max(1, file.size());
+    } catch (IOException closed) {
+      return 100;
+    }
   }
 
   private ReadableByteChannel fromStart() throws IOException {

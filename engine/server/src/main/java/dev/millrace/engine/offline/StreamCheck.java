@@ -12,7 +12,6 @@ import dev.millrace.engine.recovery.PastDataset;
 import dev.millrace.engine.recovery.UnsupportedCommandException;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 
 /**
  * Checks that a server could execute every command of an AOF, without building the dataset. Throws
@@ -21,24 +20,18 @@ import java.lang.foreign.ValueLayout;
  * <p>Owned by: one thread.
  */
 public final class StreamCheck implements ReplayTarget, AutoCloseable {
-  private static final int CHUNK_BYTES = 64 << 10;
 
   private final PastDataset commands =
       new PastDataset(new Config(), Plugins.load(), EvictionPolicy.NOEVICTION);
   private final CommandTrial trial =
       new CommandTrial(Environment.SYSTEM, new Config(), Plugins.load());
   private final StreamDecoder decoder = new StreamDecoder(commands.commands());
-  private final byte[] chunk = new byte[CHUNK_BYTES];
   private long commandOffset;
 
   @Override
   public void replay(long offset, MemorySegment stream) throws IOException {
     commandOffset = offset;
-    for (long at = 0; at < stream.byteSize(); at += CHUNK_BYTES) {
-      int length = (int) Math.min(CHUNK_BYTES, stream.byteSize() - at);
-      MemorySegment.copy(stream, ValueLayout.JAVA_BYTE, at, chunk, 0, length);
-      decoder.decode(chunk, 0, length, this::check);
-    }
+    long _ = decoder.decodeInPlace(stream, this::check);
   }
 
   private void check(Request request) throws UnsupportedCommandException {

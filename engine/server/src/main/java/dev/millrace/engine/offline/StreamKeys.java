@@ -13,7 +13,6 @@ import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.recovery.PastDataset;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
@@ -24,12 +23,10 @@ import java.util.stream.IntStream;
  * <p>Owned by: one thread.
  */
 public final class StreamKeys implements AutoCloseable {
-  private static final int CHUNK_BYTES = 64 << 10;
 
   private final PastDataset commands =
       new PastDataset(new Config(), Plugins.load(), EvictionPolicy.NOEVICTION);
   private final StreamDecoder decoder = new StreamDecoder(commands.commands());
-  private final byte[] chunk = new byte[CHUNK_BYTES];
   private boolean found;
 
   /** Receives the commands of a stream. */
@@ -44,19 +41,13 @@ public final class StreamKeys implements AutoCloseable {
    */
   public void decode(long start, MemorySegment bytes, Visitor visitor) throws IOException {
     long[] end = {start};
-    decoder.restart();
-    for (long at = 0; at < bytes.byteSize(); at += CHUNK_BYTES) {
-      int length = (int) Math.min(CHUNK_BYTES, bytes.byteSize() - at);
-      MemorySegment.copy(bytes, ValueLayout.JAVA_BYTE, at, chunk, 0, length);
-      decoder.decode(
-          chunk,
-          0,
-          length,
-          request -> {
-            end[0] += request.wireLength();
-            visitor.visit(end[0], request);
-          });
-    }
+    long _ =
+        decoder.decodeInPlace(
+            bytes,
+            request -> {
+              end[0] += request.wireLength();
+              visitor.visit(end[0], request);
+            });
   }
 
   /** The command table that is used to decode the AOF. */

@@ -7,6 +7,7 @@ import dev.millrace.engine.following.stream.StreamDecoder;
 import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.protocol.Request;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.ObjIntConsumer;
@@ -72,6 +73,11 @@ public final class StreamWrites implements AutoCloseable {
   /** Decodes the next chunk, which may end in the middle of a command. */
   public void decode(byte[] bytes, int length) throws IOException {
     decoder.decode(bytes, 0, length, this::command);
+  }
+
+  /** Decodes the complete commands in off-heap memory that begins at {@link #offset}. */
+  public void decodeInPlace(MemorySegment bytes) throws IOException {
+    long _ = decoder.decodeInPlace(bytes, this::command);
   }
 
   /** The end offset of the last complete command. */
