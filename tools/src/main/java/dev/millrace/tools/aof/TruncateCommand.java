@@ -122,7 +122,7 @@ final class TruncateCommand implements Callable<Integer> {
     Manifest manifest = log.manifest();
     if (manifest != null && manifest.base() != null && manifest.base().offset() > offset) {
       throw new IOException(
-          "nothing was discarded: the AOF was rewritten at offset %d, after %d. To go back by an older base, run: millrace restore %s NEW --to-offset %d"
+          "nothing was discarded: the AOF was rewritten at offset %d, after %d. If an older base is left, go back with: millrace restore %s NEW --to-offset %d"
               .formatted(
                   manifest.base().offset(),
                   offset,

@@ -17,14 +17,14 @@ record ChangeId(long offset, long sequence) implements Comparable<ChangeId> {
   /** The lowest ID. It sorts before all snapshot entries and all changes. */
   static final ChangeId BEGINNING = new ChangeId(0, 0);
 
+  private static final int DIGITS_OF_ANY_LONG = 18;
+
   private static final Pattern FORM = Pattern.compile("(\\d{1,20})(?:-(\\d{1,20}))?");
 
   /**
    * Larger numbers in an entry ID are reduced to this value when parsed, so that adding 1 cannot
    * overflow.
    */
-  private static final int DIGITS_OF_ANY_LONG = 18;
-
   private static final BigInteger LARGEST = BigInteger.valueOf(Long.MAX_VALUE - 1);
 
   /**

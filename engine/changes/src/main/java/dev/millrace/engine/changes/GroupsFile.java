@@ -12,7 +12,7 @@ import java.util.List;
  * the {@link GroupsJournal} holds the updates since then.
  *
  * <p>A journal record is a list of byte arrays. It holds a {@link Delivery} or an XACK command.
- * Format 11 and earlier also have records of one array, with a full state.
+ * Release 0.9.0 and earlier also wrote records of one array, with a full state.
  *
  * <p>Owned by: the thread {@code changes}.
  */
@@ -25,10 +25,8 @@ final class GroupsFile {
   private final Path temporary;
   private final GroupsJournal journal;
 
-  /**
-   * Whether a delivery could not be written. Later records would then be repeated on a wrong state.
-   */
-  private boolean lacksDeliveries;
+  /** Whether the files lack a change of the groups. A record would be repeated on a wrong state. */
+  private boolean isOutdated;
 
   /** Uses the file in the given data directory. */
   GroupsFile(Path directory) {
@@ -61,10 +59,16 @@ final class GroupsFile {
 
   /** Replaces the file and fsyncs it. */
   void save(StreamState state) throws IOException {
+    isOutdated = true;
     byte[] content = state.encode();
     WholeFile.write(file, temporary, content);
     journal.restart(content);
-    lacksDeliveries = false;
+    isOutdated = false;
+  }
+
+  /** Notes that the groups were replaced. The next update then saves them whole. */
+  void groupsReplaced() {
+    isOutdated = true;
   }
 
   /** Journals an XACK command, so that it survives a process crash. */
@@ -80,13 +84,13 @@ final class GroupsFile {
         append(stream, delivery.encode());
       }
     } catch (IOException e) {
-      lacksDeliveries = true;
+      isOutdated = true;
       throw e;
     }
   }
 
   private void append(ChangeStream stream, List<byte[]> record) throws IOException {
-    if (!lacksDeliveries && journal.bytes() < JOURNAL_BYTES_MAX) {
+    if (!isOutdated && journal.bytes() < JOURNAL_BYTES_MAX) {
       journal.append(record);
     } else {
       save(stream.state());

@@ -297,6 +297,7 @@ final class Reader implements AutoCloseable {
       if (state != null && now.validUpTo(state.history()) >= 0) {
         fromMaster = null;
         now.restoreFromMaster(state);
+        file.groupsReplaced();
         unsaved = true;
       }
     } catch (IOException e) {

@@ -12,8 +12,11 @@ import java.util.random.RandomGenerator;
  * <p>Owned by: executor thread.
  */
 final class FieldSampling {
-  /** Draws from the table, and rejects expired fields, while one in so many is unexpired. */
-  private static final int DRAWS_PER_FIELD_MAX = 4;
+  /**
+   * Draws from the table, and rejects expired fields, while one in so many is unexpired. So at most
+   * that share of a hash ever joins the order without a TTL.
+   */
+  private static final int DRAWS_PER_FIELD_MAX = 100;
 
   private final ItemTable table;
   private final FieldOrder order;
