@@ -13,7 +13,6 @@
 {{- if and .restore.url (not .restore.enabled) }}{{ fail "restore.url needs restore.enabled=true" }}{{ end -}}
 {{- if and .restore.to (not .restore.url) }}{{ fail "restore.to needs restore.url" }}{{ end -}}
 {{- if and .restore.url (eq (trimSuffix "/" .restore.url) (trimSuffix "/" .backup.url)) }}{{ fail "restore.url must differ from backup.url, whose newest data is restored anyway. To go back in time, give backup.url a new prefix" }}{{ end -}}
-{{- if and (or .backup.url .restore.url) (include "millrace.isFirstRelease" $) }}{{ fail "backup.url and restore.url need an image.tag of 0.2.0 or later" }}{{ end -}}
 {{- if regexMatch "(?mi)^\\s*appendonly\\s+[\"']?no" .nodes.config }}{{ fail "nodes.config must not set appendonly no: the server would start without the data in its volume. For fewer disk flushes, set appendfsync no" }}{{ end -}}
 {{- $owned := "port|bind|dir|append(dir|file)name|replicaof|slaveof|cluster-enabled|consensus-voters|consensus-group|(replica|slave)-announce-(ip|port)|http-(port|bind|password)|tls-(port|replication|auth-clients|cert-file|key-file|ca-cert-file)" -}}
 {{- range $name, $config := dict "nodes.config" .nodes.config "voters.config" .voters.config -}}

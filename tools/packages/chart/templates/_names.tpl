@@ -76,7 +76,3 @@ labels:
 {{ .Values.image.tag | default .Chart.AppVersion }}
 {{- end }}
 
-{{/* Not empty for an image of 0.1, which has neither /readyz?role=member nor buckets. */}}
-{{- define "millrace.isFirstRelease" -}}
-{{ if regexMatch "^v?0\\.1\\." (include "millrace.tag" .) }}true{{ end }}
-{{- end }}

@@ -26,11 +26,7 @@ spec:
             - {{ quote $source }}
             - {{ quote .Values.backup.url }}
             - --keep-for={{ .Values.backup.keepFor }}
-            {{- /* An image pinned to release 0.2.0 does not support this option. */}}
-            {{- $isOlder := and (ne .Chart.AppVersion "0.2.0") (regexMatch "^v?0\\.2\\.0" (include "millrace.tag" .)) }}
-            {{- if or .Values.backup.deployment (not $isOlder) }}
             - {{ .Values.backup.deployment | default (printf "%s/%s" .Release.Namespace (include "millrace.name" .)) | print "--deployment=" | quote }}
-            {{- end }}
             - --metrics-listen=0.0.0.0:9122
             {{- if .Values.tls.existingSecret }}
             - --cacert=/etc/millrace-tls/ca.crt

@@ -12,7 +12,7 @@
 {{- $ports := $isNode | ternary (dict "redis" 6379) (dict "sentinel" 26379 "raft" 36379) }}
 {{- $readiness := "/readyz" }}
 {{- if and $isNode $hasVoters }}
-{{- $readiness = include "millrace.isFirstRelease" $ | empty | ternary "/readyz?role=member" "/healthz" }}
+{{- $readiness = "/readyz?role=member" }}
 {{- end }}
 {{- include "millrace.checkChanges" $this }}
 ---

@@ -12,6 +12,7 @@ import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.format.ShellWord;
 import dev.millrace.aof.format.StreamScanner;
 import dev.millrace.aof.integrity.LogDamagedException;
 import dev.millrace.aof.integrity.SuspectCommands;
@@ -190,7 +191,7 @@ final class LogRecovery {
           name,
           -1,
           "the manifest cannot be read (" + e.getMessage() + ")",
-          "rm " + store.directory().resolve(name));
+          "rm " + ShellWord.of(store.directory().resolve(name)));
     }
   }
 
@@ -329,7 +330,10 @@ final class LogRecovery {
           lost.missing().getFirst().fileName(),
           lost.first().startOffset(),
           problem + " (put them back; the repair discards their writes),",
-          "millrace aof truncate " + store.directory() + " " + lost.first().startOffset());
+          "millrace aof truncate "
+              + ShellWord.of(store.directory())
+              + " "
+              + lost.first().startOffset());
     }
     requireLoadTruncated(lost.first(), lost.first().startOffset(), problem);
     for (SegmentName name : lost.empty()) {
@@ -349,7 +353,7 @@ final class LogRecovery {
           where.fileName(),
           end,
           problem + ", and aof-load-truncated is no,",
-          "millrace aof truncate " + store.directory() + " " + end);
+          "millrace aof truncate " + ShellWord.of(store.directory()) + " " + end);
     }
     tailLost = true;
     report.add(problem + "; loading the rest because aof-load-truncated is yes");

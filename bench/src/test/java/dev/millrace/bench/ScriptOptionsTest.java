@@ -53,7 +53,7 @@ class ScriptOptionsTest {
     "replication slow-volume --fsync-seconds 0, --fsync-seconds must be",
     "replication slow-volume --volume-megabytes -1, must not be negative",
     "replication slow-volume --value-bytes 5, must be at least 12",
-    "replication complaint --all appendonly, is not DIRECTIVE=VALUE",
+    "replication slow-replica --all appendonly, is not DIRECTIVE=VALUE",
     "replication move --value-bytes 0, --value-bytes must be",
     "replication snapshot --gigabytes -1, --gigabytes must be",
     "replication transfer --also Other=redis-server, must select 1"

@@ -6,6 +6,7 @@ import dev.millrace.aof.directory.SegmentFiles;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.format.ShellWord;
 import dev.millrace.aof.integrity.LogDamagedException;
 import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.aof.ledger.LedgerState;
@@ -106,7 +107,7 @@ public final class CompressedAtStart {
             name.compressedFileName(),
             name.startOffset(),
             "the segment " + e.problem(),
-            "millrace aof truncate " + store.directory() + " " + name.startOffset());
+            "millrace aof truncate " + ShellWord.of(store.directory()) + " " + name.startOffset());
       }
       remove(name, e.problem());
     }

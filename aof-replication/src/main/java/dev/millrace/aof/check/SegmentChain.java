@@ -7,6 +7,7 @@ import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.format.ShellWord;
 import dev.millrace.aof.integrity.LogDamagedException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -96,7 +97,10 @@ public record SegmentChain(List<Link> older, List<Link> needed, long from) {
             entry.segment().fileName(),
             entry.segment().startOffset(),
             "a segment listed in " + Manifest.fileName(logName) + " is missing",
-            "millrace aof truncate " + store.directory() + " " + entry.segment().startOffset());
+            "millrace aof truncate "
+                + ShellWord.of(store.directory())
+                + " "
+                + entry.segment().startOffset());
       }
     }
   }
@@ -114,7 +118,7 @@ public record SegmentChain(List<Link> older, List<Link> needed, long from) {
           name.fileName(),
           from,
           "the segment that starts at the base is missing",
-          "millrace aof truncate " + store.directory() + " " + from);
+          "millrace aof truncate " + ShellWord.of(store.directory()) + " " + from);
     }
     store.create(name.fileName()).close();
     store.syncDirectory();
@@ -132,7 +136,7 @@ public record SegmentChain(List<Link> older, List<Link> needed, long from) {
         link.name().fileName(),
         offset,
         "the segment ends at " + link.end() + " but the next one starts at " + nextStart,
-        "millrace aof truncate " + store.directory() + " " + offset);
+        "millrace aof truncate " + ShellWord.of(store.directory()) + " " + offset);
   }
 
   /**

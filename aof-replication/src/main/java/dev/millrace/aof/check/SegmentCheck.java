@@ -5,6 +5,7 @@ import dev.millrace.aof.files.DiskFullException;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.format.ShellWord;
 import dev.millrace.aof.format.StreamScanner;
 import dev.millrace.aof.integrity.AnnotatedLogException;
 import dev.millrace.aof.integrity.Checksums;
@@ -301,6 +302,6 @@ public final class SegmentCheck {
         name().fileName(),
         offset,
         problem,
-        "millrace aof truncate " + store.directory() + " " + offset);
+        "millrace aof truncate " + ShellWord.of(store.directory()) + " " + offset);
   }
 }

@@ -3,6 +3,7 @@ package dev.millrace.aof.integrity;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.format.ShellWord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -115,6 +116,10 @@ public final class SuspectCommands {
             + " have corrupted it. %s lists the offsets, and `millrace aof dump` prints the commands."
             + " If those values should contain such runs, delete that file. Otherwise get the dataset from another"
             + " server, or stop the server and run `millrace aof truncate %s %d`")
-        .formatted(which, store.directory().resolve(fileName(first)), store.directory(), first);
+        .formatted(
+            which,
+            store.directory().resolve(fileName(first)),
+            ShellWord.of(store.directory()),
+            first);
   }
 }

@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>The times are those from {@code start} up to the given offset, or else up to {@code end - 1}.
- * Release 0.8.0 gives no such offset and ignores it, and moves a time at {@code end} one byte back.
  *
  * <p>The second request is a PSYNC, so that only a user who may read the stream gets a segment.
  */

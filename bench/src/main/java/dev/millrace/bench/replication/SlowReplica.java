@@ -24,7 +24,6 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "slow-replica",
-    aliases = "complaint",
     description = "Write at full speed during the full sync of a slow replica.")
 final class SlowReplica extends ReplicationCommand {
 

@@ -142,7 +142,6 @@ class ChartTest {
         "nodes.config=appenddirname other | nodes.config must not set appenddirname",
         "voters.config=port 1 | voters.config must not set port",
         "backup.url=/backup | /backup/url",
-        "backup.url=s3://b/p,image.tag=0.1.0 | image.tag",
         "restore.to=yesterday | restore.url",
         "backup.url=s3://b/p,restore.url=s3://b/p/ | restore.url must differ"
       })
@@ -239,11 +238,10 @@ class ChartTest {
   }
 
   @Test
-  void theBackupCommandShouldOmitTheDeploymentFlagForOldImages() throws Exception {
+  void theBackupShouldNameItsDeployment() throws Exception {
     String backup = "backup.url=s3://b/p";
     assertThat(render(backup)).contains("\"--deployment=shop/db-millrace\"");
     assertThat(render(backup + ",backup.deployment=eu/db")).contains("\"--deployment=eu/db\"");
-    assertThat(render(backup + ",image.tag=0.2.0")).doesNotContain("--deployment");
   }
 
   @Test
@@ -275,9 +273,8 @@ class ChartTest {
   }
 
   @Test
-  void shouldChooseTheReadinessProbeByImageVersion() throws Exception {
+  void aNodeWithVotersShouldBeReadyAsAMember() throws Exception {
     assertThat(render("mode=voters")).contains("/readyz?role=member");
-    assertThat(render("mode=voters,image.tag=0.1.0")).doesNotContain("/readyz?role=member");
   }
 
   @Test

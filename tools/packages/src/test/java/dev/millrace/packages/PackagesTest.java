@@ -311,16 +311,12 @@ class PackagesTest {
   void debUpgradeShouldPreserveTheExistingSetup(String choice, String state) throws Exception {
     String script =
         """
-        mkdir -p old/DEBIAN old/etc/millrace old/usr/lib/systemd/system
-        cp %s/* old/DEBIAN
-        echo 'dir /var/lib/millrace' >old/etc/millrace/millrace.conf
-        printf '[Install]\\nWantedBy=multi-user.target\\n' >old/usr/lib/systemd/system/millrace.service
-        dpkg-deb --build old old.deb; dpkg -i old.deb; systemctl %s millrace
+        install_deb; systemctl %s millrace
         echo 'maxmemory 1gb' >>/etc/millrace/millrace.conf; touch /var/lib/millrace/data
         install_deb
         echo kept: $(tail -n 1 /etc/millrace/millrace.conf) $(ls /var/lib/millrace) $(systemctl is-enabled millrace)
         """
-            .formatted(Path.of("src/test/resources/release-0.1.0").toAbsolutePath(), choice);
+            .formatted(choice);
     assertThat(onDebian(script)).contains("kept: maxmemory 1gb data " + state);
   }
 

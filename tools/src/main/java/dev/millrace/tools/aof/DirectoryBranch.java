@@ -11,6 +11,7 @@ import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.CutName;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.format.ShellWord;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.format.TimeSpan;
 import dev.millrace.aof.integrity.Checksum;
@@ -115,7 +116,7 @@ public final class DirectoryBranch extends Branch {
       if (!segments.isEmpty() && cut.from() >= segments.getFirst().start()) {
         warnings.add(
             "a rollback discarded writes at offset %d, which are not included although clients may have seen them. `millrace aof dump %s` prints them"
-                .formatted(cut.from(), path().resolve(cut.fileName())));
+                .formatted(cut.from(), ShellWord.of(path().resolve(cut.fileName()))));
       }
     }
     if (inspector.isBeingReplaced()) {

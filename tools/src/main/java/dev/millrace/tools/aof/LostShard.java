@@ -1,5 +1,6 @@
 package dev.millrace.tools.aof;
 
+import dev.millrace.aof.format.ShellWord;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -89,8 +90,6 @@ public record LostShard(Location backup, ShardList.Shard shard) {
   public String remedy() {
     return "Restore them from %s and run `millrace backup settle %s %s`; or, if it was drained, run only that command, with --drained"
         .formatted(
-            backup.resolve(shard.name()).address(),
-            RestoreCommand.shellWord(backup.address()),
-            shard.name());
+            backup.resolve(shard.name()).address(), ShellWord.of(backup.address()), shard.name());
   }
 }

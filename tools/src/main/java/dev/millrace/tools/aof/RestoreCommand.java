@@ -1,5 +1,6 @@
 package dev.millrace.tools.aof;
 
+import dev.millrace.aof.format.ShellWord;
 import dev.millrace.engine.offline.BaseSurvey;
 import dev.millrace.engine.recovery.UnsupportedCommandException;
 import dev.millrace.engine.snapshot.RdbFormatException;
@@ -321,11 +322,12 @@ public final class RestoreCommand implements Callable<Integer> {
 
   private void printCommand(String program, Path data, String directives) {
     out.println(
-        "  " + program + " --dir " + shellWord(data.toString()) + " --appendonly yes" + directives);
-  }
-
-  static String shellWord(String text) {
-    return text.matches("[\\w./@%+=:,-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+        "  "
+            + program
+            + " --dir "
+            + ShellWord.of(data.toString())
+            + " --appendonly yes"
+            + directives);
   }
 
   private void makeDirectories(Location location, List<RestorePoint> points, Path root)

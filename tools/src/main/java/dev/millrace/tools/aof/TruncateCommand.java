@@ -2,6 +2,7 @@ package dev.millrace.tools.aof;
 
 import dev.millrace.aof.files.DirectoryLock;
 import dev.millrace.aof.format.Manifest;
+import dev.millrace.aof.format.ShellWord;
 import dev.millrace.aof.repair.LogTruncation;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.recovery.UnitScanner;
@@ -124,10 +125,7 @@ final class TruncateCommand implements Callable<Integer> {
       throw new IOException(
           "nothing was discarded: the AOF was rewritten at offset %d, after %d. If an older base is left, go back with: millrace restore %s NEW --to-offset %d"
               .formatted(
-                  manifest.base().offset(),
-                  offset,
-                  RestoreCommand.shellWord(directory.toString()),
-                  offset));
+                  manifest.base().offset(), offset, ShellWord.of(directory.toString()), offset));
     }
     long end =
         LogTruncation.truncate(

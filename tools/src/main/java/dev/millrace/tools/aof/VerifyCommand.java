@@ -3,6 +3,7 @@ package dev.millrace.tools.aof;
 import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.format.ShellWord;
 import dev.millrace.aof.repair.LogInspector;
 import dev.millrace.aof.repair.LogInspector.Finding;
 import dev.millrace.aof.repair.LogInspector.SegmentReport;
@@ -29,7 +30,7 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
     name = "verify",
-    description = "Read every byte of an AOF and report the first corrupt one.",
+    description = "Read every byte of an AOF and report the first corrupt range.",
     mixinStandardHelpOptions = true,
     footer = {"", "Exit code: 0 if the AOF is intact, 1 if it is corrupt or may be."})
 final class VerifyCommand implements Callable<Integer> {
@@ -216,7 +217,8 @@ final class VerifyCommand implements Callable<Integer> {
           "To discard the AOF from there on ("
               + Math.max(0, end - firstNeeded.offset())
               + " bytes), stop the server and run:");
-      out.println("  millrace aof truncate " + log.path() + " " + firstNeeded.offset());
+      out.println(
+          "  millrace aof truncate " + ShellWord.of(log.path()) + " " + firstNeeded.offset());
     } else if (first != null) {
       out.println(
           "The corruption is before the base at "

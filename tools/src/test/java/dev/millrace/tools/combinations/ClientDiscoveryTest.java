@@ -114,20 +114,6 @@ class ClientDiscoveryTest {
     check(Shard.ofCluster(instances, servers), Library.values());
   }
 
-  @Tag("long")
-  @Test
-  void lettuceShouldWorkBesideABackupOfRelease070() throws Exception {
-    Shard shard = Shard.underSentinel(instances, Product.OURS, Product.OURS);
-    String source = "127.0.0.1:" + shard.entry().port;
-    Process backup = new PreviousRelease("0.7.0").tool("backup", source, root + "/backup").start();
-    try {
-      shard.master().await("INFO replication", "ip=,port=-1,state=online");
-      readAndFailOver(shard, Library.LETTUCE);
-    } finally {
-      backup.destroyForcibly().waitFor();
-    }
-  }
-
   private void check(Shard shard, Library... libraries) throws Exception {
     try (RunningBackup backup = new RunningBackup(shard.entry().port, root.resolve("backup"))) {
       backup.awaitCaughtUp();

@@ -14,8 +14,7 @@ enum Product {
   REDIS_8,
   VALKEY_9,
   OURS,
-  OURS_0_6,
-  OURS_0_7;
+  PREVIOUS;
 
   boolean isStock() {
     return this == REDIS_7 || this == REDIS_8 || this == VALKEY_9;
@@ -27,8 +26,7 @@ enum Product {
       case REDIS_8 -> command(List.of(LaterPeers.REDIS_8.server()), role, file);
       case VALKEY_9 -> command(List.of(LaterPeers.VALKEY_9.server()), role, file);
       case OURS -> command(LiveServer.program(), role, file);
-      case OURS_0_6 -> new PreviousRelease("0.6.0").server(role, file);
-      case OURS_0_7 -> new PreviousRelease("0.7.0").server(role, file);
+      case PREVIOUS -> new PreviousRelease().server(role, file);
     };
   }
 

@@ -7,7 +7,6 @@ import dev.millrace.tools.LiveServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -18,12 +17,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import redis.clients.jedis.util.JedisClusterCRC16;
 
 /**
- * Tests a rolling upgrade from an earlier release, and the downgrade back, while clients write.
- * Follows the procedure in docs/upgrading.md.
+ * Tests a rolling upgrade from the latest release, while clients write. Follows the procedure in
+ * docs/upgrading.md.
  */
 @Tag("server")
 @Tag("long")
@@ -37,48 +36,30 @@ class RollingUpgradeTest {
   private final Story trace = new Story();
 
   @ParameterizedTest
-  @CsvSource({
-    "0.5.0, SENTINEL",
-    "0.5.0, CLUSTER",
-    "0.5.0, VOTERS",
-    "0.6.0, SENTINEL",
-    "0.6.0, CLUSTER",
-    "0.6.0, VOTERS",
-    "0.7.0, SENTINEL",
-    "0.7.0, CLUSTER",
-    "0.7.0, VOTERS",
-    "0.8.0, SENTINEL",
-    "0.8.0, CLUSTER",
-    "0.8.0, VOTERS",
-    "0.9.0, SENTINEL",
-    "0.9.0, CLUSTER",
-    "0.9.0, VOTERS"
-  })
+  @EnumSource(names = {"SENTINEL", "CLUSTER", "VOTERS"})
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
-  void upgradeAndDowngradeShouldLoseNoAcknowledgedWrite(String version, Kind kind)
-      throws Exception {
+  void anUpgradeShouldLoseNoAcknowledgedWrite(Kind kind) throws Exception {
     Plan plan = new Plan(0, kind, Set.of(Feature.ACL_USERS, Feature.CONSUMER), List.of());
     try (Site site = new Site(plan, new Jvm(), root);
         LiveServer scratch =
             new LiveServer(Files.createDirectory(root.resolve("scratch")), "--appendonly", "no")) {
       try {
-        run(new PreviousRelease(version), site, scratch.port());
+        run(new PreviousRelease(), site, scratch.port());
       } catch (Exception | AssertionError e) {
         throw new AssertionError(trace + "\n" + e + site.logs(), e);
       }
     }
   }
 
-  /** 0.8.0 keeps no slot record, so each time that it leads, the record goes out of date. */
   @Test
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
-  void slotsShouldMoveWithVotersAcrossAnUpgradeAndTheWayBack() throws Exception {
+  void slotsShouldMoveWithVotersAcrossAnUpgrade() throws Exception {
     Plan plan = new Plan(0, Kind.CLUSTER_WITH_VOTERS, Set.of(Feature.ACL_USERS), List.of());
     try (Site site = new Site(plan, new Jvm(), root);
         LiveServer scratch =
             new LiveServer(Files.createDirectory(root.resolve("scratch")), "--appendonly", "no")) {
       try {
-        moveSlots(new PreviousRelease("0.8.0"), site, scratch.port());
+        moveSlots(new PreviousRelease(), site, scratch.port());
       } catch (Exception | AssertionError e) {
         throw new AssertionError(trace + "\n" + e + site.logs(), e);
       }
@@ -97,35 +78,29 @@ class RollingUpgradeTest {
       int slot = JedisClusterCRC16.getSlot(Workload.TAGS.getFirst());
       Deployment.Shard first = cluster.ownerOf(slot);
       Deployment.Shard second = cluster.shards.get(1 - cluster.shards.indexOf(first));
-      for (Release release : List.of(site.jvm, previous)) {
-        site.install(release);
-        for (Server voter : cluster.monitors) {
-          restart(voter, cluster);
-        }
-        // Each shard changes its release while the slot is open: one as its source, one as its
-        // target. In between, the shards run different releases.
-        cluster.migrateSlot(slot, second, () -> replaceWithOpenSlot(first, cluster, workload));
-        cluster.awaitReady();
-        cluster.importSlot(slot, first, () -> {});
-        cluster.awaitReady();
-        cluster.importSlot(slot, second, () -> {});
-        cluster.awaitReady();
-        cluster.migrateSlot(slot, first, () -> {});
-        cluster.awaitReady();
-        cluster.migrateSlot(slot, second, () -> replaceWithOpenSlot(second, cluster, workload));
-        cluster.awaitReady();
-        cluster.importSlot(slot, first, () -> {});
-        cluster.awaitReady();
-      }
-      assertThat(cluster.servers()).allMatch(previous::isRunBy);
-      cluster.migrateSlot(slot, second, () -> {});
-      cluster.awaitReady();
       site.install(site.jvm);
-      restartAll(cluster, operator, workload);
+      for (Server voter : cluster.monitors) {
+        restart(voter, cluster);
+      }
+      // Each shard changes its release while the slot is open: one as its source, one as its
+      // target. In between, the shards run different releases.
+      cluster.migrateSlot(slot, second, () -> replaceWithOpenSlot(first, cluster, workload));
+      cluster.awaitReady();
+      cluster.importSlot(slot, first, () -> {});
+      cluster.awaitReady();
+      cluster.importSlot(slot, second, () -> {});
+      cluster.awaitReady();
+      cluster.migrateSlot(slot, first, () -> {});
+      cluster.awaitReady();
+      cluster.migrateSlot(slot, second, () -> replaceWithOpenSlot(second, cluster, workload));
+      cluster.awaitReady();
+      cluster.importSlot(slot, first, () -> {});
+      cluster.awaitReady();
+      assertThat(cluster.servers()).noneMatch(previous::isRunBy);
       for (Deployment.Shard shard : cluster.shards) {
         operator.failOver(shard);
       }
-      assertThat(cluster.ownerOf(slot)).isEqualTo(second);
+      assertThat(cluster.ownerOf(slot)).isEqualTo(first);
       workload.awaitWrites();
       workload.check(trace.secondsToRestore());
     }
@@ -165,16 +140,10 @@ class RollingUpgradeTest {
       Operator operator = new Operator(deployment, workload, trace, random.split());
       workload.start();
 
-      List<PluginKeys> keys = new ArrayList<>(writePluginKeys(deployment, "previous"));
+      List<PluginKeys> keys = writePluginKeys(deployment);
       site.install(site.jvm);
       restartAll(deployment, operator, workload);
       assertThat(deployment.servers()).noneMatch(previous::isRunBy);
-      keys.forEach(written -> deployment.shards.forEach(written::check));
-
-      keys.addAll(writePluginKeys(deployment, "current"));
-      site.install(previous);
-      restartAll(deployment, operator, workload);
-      assertThat(deployment.servers()).allMatch(previous::isRunBy);
       keys.forEach(written -> deployment.shards.forEach(written::check));
 
       keys.forEach(written -> deployment.shards.forEach(written::delete));
@@ -183,9 +152,9 @@ class RollingUpgradeTest {
   }
 
   /** Writes keys that the next start loads from a base, and others that it replays. */
-  private static List<PluginKeys> writePluginKeys(Deployment deployment, String release) {
-    PluginKeys inBase = new PluginKeys(release + "-base");
-    PluginKeys inSegment = new PluginKeys(release + "-segment");
+  private static List<PluginKeys> writePluginKeys(Deployment deployment) {
+    PluginKeys inBase = new PluginKeys("base");
+    PluginKeys inSegment = new PluginKeys("segment");
     for (Deployment.Shard shard : deployment.shards) {
       inBase.write(shard);
       shard.nodes().forEach(RollingUpgradeTest::rewrite);

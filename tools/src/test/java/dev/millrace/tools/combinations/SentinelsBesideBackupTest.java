@@ -54,12 +54,12 @@ class SentinelsBesideBackupTest {
   @ParameterizedTest
   @CsvSource({
     "REDIS_7, REDIS_7 REDIS_7 REDIS_7",
-    "REDIS_8, OURS_0_6 OURS_0_6",
-    "VALKEY_9, VALKEY_9 OURS_0_6 OURS",
+    "REDIS_8, PREVIOUS PREVIOUS",
+    "VALKEY_9, VALKEY_9 PREVIOUS OURS",
     "OURS, OURS OURS",
-    "OURS, REDIS_8 OURS_0_6 OURS",
-    "OURS_0_6, REDIS_7 REDIS_8 VALKEY_9",
-    "OURS_0_6, REDIS_8 OURS_0_6 OURS"
+    "OURS, REDIS_8 PREVIOUS OURS",
+    "PREVIOUS, REDIS_7 REDIS_8 VALKEY_9",
+    "PREVIOUS, REDIS_8 PREVIOUS OURS"
   })
   void onlyAStockSentinelShouldListABackup(Product servers, String products) throws Exception {
     for (Instance sentinel : restartAndFailOver(servers, products)) {

@@ -8,14 +8,13 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.Release;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.member.Availability;
 import dev.millrace.engine.consensus.member.Member;
 import dev.millrace.engine.consensus.member.Message;
 import dev.millrace.engine.consensus.member.NodeIdentity;
 import dev.millrace.engine.consensus.member.NodeStatus;
-import dev.millrace.engine.consensus.member.Profile;
-import dev.millrace.engine.consensus.member.Profiles;
 import dev.millrace.engine.consensus.member.Verdict;
 import dev.millrace.engine.following.link.MasterCheck;
 import dev.millrace.engine.following.link.MasterConnection;
@@ -29,7 +28,6 @@ import java.io.IOException;
 import java.util.Collection;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,8 +43,6 @@ final class ConsensusNode
   private static final Logger LOG = LoggerFactory.getLogger(ConsensusNode.class);
 
   private static final int TICKS_BETWEEN_TRIES = 50;
-  private static final int VERSION_TRIES = 30;
-  private static final long VERSION_RETRY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final PluginContext server;
   private final Config config;
@@ -240,6 +236,10 @@ final class ConsensusNode
     if (message == null) {
       throw new CommandError(PeerClient.INVALID_MESSAGE);
     }
+    if (message instanceof Message.Hello hello && hello.profile().abilities().isEmpty()) {
+      LOG.warn("Refusing the node {}: {}", hello.address(), Release.UPGRADE_ADVICE);
+      return Verdict.UNSUPPORTED.name();
+    }
     Member current = member;
     if (current == null) {
       return Verdict.NOT_LEADER.name();
@@ -247,9 +247,7 @@ final class ConsensusNode
     Verdict verdict = current.peers().receive(message);
     if (verdict == Verdict.OK && message instanceof Message.Hello hello) {
       host.onHello(from, hello);
-      if (hello.profile().abilities().isEmpty()) {
-        learnRelease(current, hello, VERSION_TRIES);
-      }
+
     } else if (message instanceof Message.Reads reads
         && current.peers().mustCommitFirst(reads, verdict)) {
       // Delay the reply to the follower until the current writes are committed. Committing requires
@@ -257,32 +255,6 @@ final class ConsensusNode
       from.client().sawData(true);
     }
     return verdict.name();
-  }
-
-  /**
-   * Asks a follower for its version, and looks up which commands that release supports. This is
-   * needed for older releases, whose handshake does not list their commands.
-   */
-  private void learnRelease(Member current, Message.Hello hello, int tries) {
-    Profiles profiles = current.peers().profiles();
-    host.peers()
-        .askVersion(
-            hello.address(),
-            version -> {
-              if (!profiles.of(hello.node()).abilities().isEmpty()) {
-                // The follower was upgraded in the meantime and has listed its commands. Keep that
-                // list.
-                return;
-              }
-              if (version.isEmpty() && tries > 1) {
-                host.after(VERSION_RETRY_NANOS, () -> learnRelease(current, hello, tries - 1));
-              } else {
-                profiles.put(
-                    hello.node(),
-                    new Profile(
-                        Profile.UNKNOWN.priority(), "", EarlierReleases.abilitiesOf(version), ""));
-              }
-            });
   }
 
   @Override

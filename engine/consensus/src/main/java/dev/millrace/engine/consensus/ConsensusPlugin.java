@@ -91,9 +91,6 @@ public final class ConsensusPlugin implements Plugin {
    * imports, and the commands that a script runs after its first write.
    */
   private CommandHandler requiringReplicaSupport(String command, CommandHandler handler) {
-    if (EarlierReleases.OLDEST.contains(command) && !command.startsWith("restore")) {
-      return handler;
-    }
     return call -> {
       if (node != null && !node.abilities().areComplete() && node.isLeader()) {
         node.abilities().require(command, call);

@@ -73,32 +73,23 @@ final class ReplicaAbilities {
     replicas = awaited;
     errors.clear();
     awaited.forEach((address, profile) -> {
-      boolean isKnown = !profile.abilities().isEmpty();
-      Set<String> theirs = isKnown ? profile.abilities() : EarlierReleases.OLDEST;
+      // A node is unknown until its handshake. Release 0.9.0 has all of today's abilities.
+      Set<String> theirs = profile.abilities().isEmpty() ? own() : profile.abilities();
       for (String ability : own()) {
         if (!theirs.contains(ability)) {
-          errors.putIfAbsent(ability, error(ability, address, isKnown));
+          errors.putIfAbsent(ability, error(ability, address));
         }
       }
     });
   }
 
-  private static String error(String ability, String address, boolean isKnown) {
+  private static String error(String ability, String address) {
     String what =
         ability.startsWith(TYPE)
             ? "values of type " + ability.substring(TYPE.length())
             : ability.replace('|', ' ').toUpperCase(Locale.ROOT);
-    return isKnown
-        ? "ERR The in-sync replica "
-            + address
-            + " runs an earlier release, which cannot apply "
-            + what
-            + ". Upgrade it first."
-        : "NOREPLICAS The in-sync replica "
-            + address
-            + " has not said yet whether it can apply "
-            + what
-            + ".";
+    return "ERR The in-sync replica %s runs an earlier release, which cannot apply %s. Upgrade it first."
+        .formatted(address, what);
   }
 
   /** Whether every replica supports all of this server's write commands and module types. */

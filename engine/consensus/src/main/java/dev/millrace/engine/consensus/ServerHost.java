@@ -152,7 +152,8 @@ final class ServerHost implements Host {
     }
     role.lead(group.members().values());
     for (Replica replica : server.replication().replicas().attached()) {
-      String node = clusterNode(hellos.get(replica));
+      Message.Hello greeting = hellos.get(replica);
+      String node = greeting == null ? "" : greeting.profile().clusterNode();
       ReplicaOf socket = ReplicaOf.parse(replica.remoteAddress());
       if (!node.isEmpty() && socket != null) {
         role.invite(node, List.of(replica.address(), socket.host()));
@@ -167,17 +168,9 @@ final class ServerHost implements Host {
     }
   }
 
-  /**
-   * Returns the follower's cluster node description; empty for older releases, which do not send
-   * it.
-   */
-  private static String clusterNode(Message.@Nullable Hello greeting) {
-    return greeting == null ? "" : greeting.profile().clusterNode();
-  }
-
   @Override
   public boolean isInShard(Follower follower) {
-    String node = clusterNode(follower.hello());
+    String node = follower.hello().profile().clusterNode();
     return shard == null || node.isEmpty() || shard.isReplica(node);
   }
 
@@ -280,8 +273,7 @@ final class ServerHost implements Host {
   }
 
   /** Adapts a connected replica and its acknowledged offsets to {@link Follower}. */
-  private record ReplicaFollower(Replica replica, Message.@Nullable Hello hello)
-      implements Follower {
+  private record ReplicaFollower(Replica replica, Message.Hello hello) implements Follower {
     @Override
     public String node() {
       return replica.nodeName();
@@ -461,8 +453,9 @@ final class ServerHost implements Host {
   public List<Follower> followers() {
     List<Follower> followers = new ArrayList<>();
     for (Replica replica : server.replication().replicas().attached()) {
-      if (replica.state() == Replica.State.ONLINE && isNode(replica)) {
-        followers.add(new ReplicaFollower(replica, hellos.get(replica)));
+      Message.Hello greeting = hellos.get(replica);
+      if (replica.state() == Replica.State.ONLINE && isNode(replica) && greeting != null) {
+        followers.add(new ReplicaFollower(replica, greeting));
       }
     }
     return followers;

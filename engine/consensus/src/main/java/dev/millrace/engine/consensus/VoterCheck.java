@@ -1,14 +1,11 @@
 package dev.millrace.engine.consensus;
 
 import dev.millrace.engine.config.ReplicaOf;
-import dev.millrace.engine.consensus.group.Answer;
-import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.plugin.PluginContext;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.function.Supplier;
@@ -93,14 +90,9 @@ final class VoterCheck {
     String name = server.config().consensus.group.value();
     String reply = open.askForLine("VOTER", "IDENTITY", name);
     VoterIdentity identity = reply.startsWith("+") ? VoterIdentity.of(reply.substring(1)) : null;
-    if (identity != null) {
-      return identity;
+    if (identity == null) {
+      throw new IOException("the voter replies to VOTER IDENTITY: " + reply);
     }
-    // VOTER IDENTITY has failed, so use two older commands instead. Either the voter runs an
-    // earlier release, or the ACL rules date from an earlier release and do not allow the new
-    // command.
-    Set<String> voters = Set.copyOf(open.ask(List.of("VOTER", "LIST")));
-    Group group = Answer.of(open.ask(List.of("VOTER", "ASK", name))).group();
-    return new VoterIdentity("", group == null ? "" : group.id(), voters);
+    return identity;
   }
 }

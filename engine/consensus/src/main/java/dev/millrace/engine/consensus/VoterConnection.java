@@ -8,7 +8,6 @@ import dev.millrace.engine.plugin.PluginContext;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A connection to a voter or another node. It uses the replication password and TLS settings.
@@ -78,9 +77,6 @@ public final class VoterConnection implements AutoCloseable {
   }
 
   /** Sends a command and returns its bulk string reply, or null for any other reply type. */
-  @Nullable String askForText(int bytesMax, String... arguments) throws IOException {
-    return connection.requestText(bytesMax, arguments);
-  }
 
   /** Sends a command whose reply is one line. */
   public String askForLine(String... arguments) throws IOException {

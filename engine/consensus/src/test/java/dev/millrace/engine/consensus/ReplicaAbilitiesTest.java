@@ -20,13 +20,13 @@ class ReplicaAbilitiesTest {
 
   @Test
   void shouldRejectACommandThatAnInSyncReplicaCannotApply() {
-    setReplicaAbilities(EarlierReleases.abilitiesOf("0.1.0-SNAPSHOT"));
+    setReplicaAbilities(Set.of("set"));
     assertThat(abilities.refusal("set")).isNull();
     assertThat(abilities.refusal("json.set"))
         .isEqualTo(
             "ERR The in-sync replica b:1 runs an earlier release, which cannot apply JSON.SET. Upgrade it first.");
 
-    setReplicaAbilities(EarlierReleases.abilitiesOf("0.2.0"));
+    setReplicaAbilities(Set.of("set", "json.set"));
     assertThat(abilities.refusal("json.set")).isNull();
     assertThat(abilities.refusal("later|add")).contains("cannot apply LATER ADD");
 
@@ -35,12 +35,9 @@ class ReplicaAbilitiesTest {
   }
 
   @Test
-  void shouldAssumeThatAnUnknownReplicaRunsTheOldestRelease() {
+  void shouldRefuseNothingBeforeAReplicasHandshake() {
     abilities.update(Map.of("b:1", Profile.UNKNOWN));
-    assertThat(abilities.refusal("set")).isNull();
-    assertThat(abilities.refusal("json.set")).startsWith("NOREPLICAS");
 
-    abilities.update(Map.of());
     assertThat(abilities.areComplete()).isTrue();
   }
 

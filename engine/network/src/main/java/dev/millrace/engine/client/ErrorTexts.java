@@ -15,7 +15,6 @@ public final class ErrorTexts {
   private static final String OFFSET = "ERR offset ";
   private static final String HAS_PASSED = " has passed";
   private static final String NO_DIGEST = "ERR cannot compute the digest: ";
-  private static final String NO_DIGEST_BEFORE_0_1 = "ERR no digest: ";
 
   private ErrorTexts() {}
 
@@ -36,6 +35,6 @@ public final class ErrorTexts {
 
   /** Recognizes {@link #noDigest}. */
   public static boolean isNoDigest(String error) {
-    return error.startsWith(NO_DIGEST) || error.startsWith(NO_DIGEST_BEFORE_0_1);
+    return error.startsWith(NO_DIGEST);
   }
 }

@@ -16,5 +16,9 @@ public final class Release {
 
   public static final String PRODUCT = "Millrace " + MILLRACE;
 
+  /** What a peer that is too old is told. */
+  public static final String UPGRADE_ADVICE =
+      "upgrade an older release through 0.9.0, or stop the whole deployment for the upgrade";
+
   private Release() {}
 }

@@ -20,8 +20,8 @@ final class ServerName {
       parameters.setServerNames(List.of(new SNIHostName(host.replaceFirst("\\.$", ""))));
       socket.setSSLParameters(parameters);
     } catch (IllegalArgumentException notAHostName) {
-      // Omit SNI for an invalid name, such as one with an underscore. Java servers, including
-      // Millrace 0.1.0, would abort the handshake.
+      // Omit SNI for an invalid name, such as one with an underscore. Java servers would
+      // abort the handshake.
     }
   }
 

@@ -85,10 +85,10 @@ public final class ForeignDumps {
   }
 
   /** Warns of a foreign RDB file when the start loads an AOF with the given base. */
-  public void warnIfForeign(@Nullable Path base, ReplicationHistory history) throws IOException {
+  public void warnIfForeign(@Nullable Path base) throws IOException {
     Path file = config.persistence.rdbFile();
     Map<String, String> aux = auxOf(file);
-    if (!hasData(file) || (aux != null && isLatestAtStart(file, aux, base, history))) {
+    if (!hasData(file) || (aux != null && isLatestAtStart(file, aux, base))) {
       own(file);
       return;
     }
@@ -105,8 +105,7 @@ public final class ForeignDumps {
         SUFFIX);
   }
 
-  private boolean isLatestAtStart(
-      Path file, Map<String, String> aux, @Nullable Path base, ReplicationHistory history) {
+  private boolean isLatestAtStart(Path file, Map<String, String> aux, @Nullable Path base) {
     DumpIdentity dump = DumpIdentity.of(aux);
     List<DumpIdentity> noted = note.read(file);
     if (noted.contains(dump) || note.isInOldNote(dump)) {
@@ -115,10 +114,7 @@ public final class ForeignDumps {
     if (!noted.isEmpty() && aux.containsKey(NOTED_AUX)) {
       return false;
     }
-    if (!noted.isEmpty() && noted.getFirst().isIn(history)) {
-      // The note of a later save may be missing.
-      return isSavedIn(history, aux) && dump.offset() >= noted.getFirst().offset();
-    }
+
     Map<String, String> ofBase = base == null ? null : auxOf(base);
     return aux.equals(ofBase)
         || (ofBase != null && dump.fingerprint().equals(ofBase.get(LATEST_AUX)));

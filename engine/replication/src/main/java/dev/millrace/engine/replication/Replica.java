@@ -121,7 +121,6 @@ public final class Replica {
   private State state = State.HANDSHAKE;
   private int listeningPort;
   private String announcedAddress = "";
-  private boolean hidesAddress;
   private boolean valkeyFormat;
   private boolean needsCurrentBase;
   private String nodeName = "";
@@ -175,15 +174,6 @@ public final class Replica {
 
   void listeningPort(int port) {
     this.listeningPort = port;
-  }
-
-  void hidesAddress(boolean hides) {
-    this.hidesAddress = hides;
-  }
-
-  /** The address in INFO. A backup of 0.7.0 asks for an empty one, so that Sentinels skip it. */
-  String listedAddress() {
-    return hidesAddress ? "" : address();
   }
 
   void announcedAddress(String address) {

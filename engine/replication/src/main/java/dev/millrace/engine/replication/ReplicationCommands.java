@@ -45,7 +45,6 @@ public final class ReplicationCommands implements CommandGroup {
   private static final byte[] ONE = ascii("one");
   private static final byte[] LISTENING_PORT = ascii("listening-port");
   private static final byte[] IP_ADDRESS = ascii("ip-address");
-  private static final byte[] NO_ADDRESS = ascii("no-address");
   private static final byte[] NODE_NAME = ascii("node-name");
   private static final byte[] CONSENSUS = ascii("consensus");
   private static final byte[] CAPA = ascii("capa");
@@ -321,8 +320,7 @@ public final class ReplicationCommands implements CommandGroup {
                   + " bytes");
         }
         replica.announcedAddress(call.text(i + 1));
-      } else if (call.is(i, NO_ADDRESS)) {
-        replica.hidesAddress(call.longArgument(i + 1) != 0);
+
       } else if (call.is(i, NODE_NAME)) {
         replica.nodeName(call.text(i + 1));
       } else if (call.is(i, CONSENSUS)) {
@@ -445,7 +443,7 @@ public final class ReplicationCommands implements CommandGroup {
         online++;
         reply.array(3);
         reply.bulk(replica.address());
-        // A backup of 0.7.0 announces -1, and Lettuce fails on a number that is not a port.
+        // Lettuce fails on a number that is not a port.
         reply.bulk(Integer.toString(replica.isServer() ? replica.listeningPort() : 0));
         reply.bulk(Long.toString(replica.ackOffset()));
       }

@@ -72,7 +72,7 @@ final class ReplicationFacts implements ReplicationStatus {
     for (Replica replica : replication.replicas().attached()) {
       String plain =
           "ip="
-              + replica.listedAddress()
+              + replica.address()
               + ",port="
               + replica.listeningPort()
               + ",state="
@@ -81,8 +81,7 @@ final class ReplicationFacts implements ReplicationStatus {
               + replica.ackOffset()
               + ",lag="
               + replica.lagSeconds(now);
-      boolean servesClients = replica.isServer() && !replica.listedAddress().isEmpty();
-      lines.add(new ReplicaLine(plain, additions(replica, now), servesClients));
+      lines.add(new ReplicaLine(plain, additions(replica, now), replica.isServer()));
     }
     return lines;
   }

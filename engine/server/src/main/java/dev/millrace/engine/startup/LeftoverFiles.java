@@ -11,9 +11,7 @@ import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.Objects;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,33 +47,16 @@ final class LeftoverFiles {
   /** Deletes the leftover files. A failure is logged and does not prevent startup. */
   static void delete(Config config) {
     Path rdb = config.persistence.rdbFile();
-    Pattern save = Pattern.compile("temp-(\\d{1,9})-" + Pattern.quote(nameOf(rdb)));
+    Pattern save = Pattern.compile("temp-\\d{1,9}-" + Pattern.quote(nameOf(rdb)));
     delete(
         config.persistence.directory(),
-        (name, file) -> {
-          Matcher saved = save.matcher(name);
-          if (saved.matches()) {
-            return !mayBeWriting(Long.parseLong(saved.group(1)), file);
-          }
-          return DIGEST.matcher(name).matches()
-              || (SCRATCH.matcher(name).matches() && Files.size(file) == 0);
-        });
+        (name, file) ->
+            save.matcher(name).matches()
+                || DIGEST.matcher(name).matches()
+                || (SCRATCH.matcher(name).matches() && Files.size(file) == 0));
     FileSystem files = rdb.getFileSystem();
     deleteRewritesOf(files, Objects.toString(config.file(), ""));
     deleteRewritesOf(files, config.server.aclfile.value());
-  }
-
-  /**
-   * Whether the process whose PID is in the file name may still be writing the file. Needed because
-   * earlier releases do not lock their files.
-   */
-  private static boolean mayBeWriting(long pid, Path file) throws IOException {
-    Instant written = Files.getLastModifiedTime(file).toInstant();
-    return pid != ProcessHandle.current().pid()
-        && ProcessHandle.of(pid)
-            .flatMap(process -> process.info().startInstant())
-            .filter(started -> started.isBefore(written))
-            .isPresent();
   }
 
   private static void deleteRewritesOf(FileSystem files, String path) {

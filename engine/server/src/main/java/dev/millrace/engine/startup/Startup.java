@@ -204,7 +204,7 @@ public record Startup(
     }
     if (redisLog != null || (log != null && !isEmpty(log))) {
       dumps.warnIfForeign(
-          log == null || log.bases().isEmpty() ? null : log.bases().getFirst().path(), history);
+          log == null || log.bases().isEmpty() ? null : log.bases().getFirst().path());
     } else {
       dumps.own(file);
       warnOfArchives(file);

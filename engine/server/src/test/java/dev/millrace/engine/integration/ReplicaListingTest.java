@@ -50,8 +50,7 @@ class ReplicaListingTest {
   }
 
   @ParameterizedTest
-  @ValueSource(
-      strings = {"listening-port 0", "listening-port -1", "no-address 1 listening-port 7001"})
+  @ValueSource(strings = {"listening-port 0", "listening-port -1"})
   void lettuceShouldGetNoPlainLineThatItCannotConnectTo(String options) {
     try (InProcessServer master = InProcessServer.start();
         RespClient _ = attach(master, options)) {
@@ -60,11 +59,10 @@ class ReplicaListingTest {
   }
 
   @Test
-  void roleShouldShowABackupOfRelease070WithPortZero() {
+  void roleShouldShowAnInvalidPortAsZero() {
     try (InProcessServer master = InProcessServer.start();
-        RespClient _ = attach(master, "no-address 1 listening-port -1")) {
+        RespClient _ = attach(master, "listening-port -1")) {
       assertThat(master.client().text("ROLE")).contains("[[127.0.0.1, 0, ");
-      assertThat(master.infoField("replication", "slave0")).startsWith("ip=,port=-1,");
     }
   }
 }

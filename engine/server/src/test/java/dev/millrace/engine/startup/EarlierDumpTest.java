@@ -253,7 +253,7 @@ class EarlierDumpTest {
 
   @Test
   @Simulated
-  void aDumpThatAnEarlierReleaseSavedAfterTheNoteShouldBeReplaced() throws IOException {
+  void aDumpThatAnEarlierReleaseSavedAfterTheNoteShouldBeKept() throws IOException {
     SimulatedServer server = SimulatedServer.start("appendonly yes", "save \"\"");
     saved(server);
     String note = Files.readString(note(server));
@@ -261,6 +261,6 @@ class EarlierDumpTest {
     String latest = ofEarlierRelease(saved(server));
     Files.writeString(note(server), note);
     restartWith(server, latest);
-    assertSetsNothingAside(server);
+    assertNamesAndKeeps(server, latest);
   }
 }

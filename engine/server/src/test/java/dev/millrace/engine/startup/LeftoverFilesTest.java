@@ -46,7 +46,6 @@ class LeftoverFilesTest {
             "temp-" + DEAD_PID + ".rdb",
             "temp-1700000000." + DEAD_PID + ".rdb",
             "temp-" + DEAD_PID + "-other.rdb",
-            "temp-" + ProcessHandle.current().parent().orElseThrow().pid() + "-dump.rdb",
             "temp-2024",
             "notes.1234567890123456789.tmp");
     for (String name : Stream.concat(ours.stream(), others.stream()).toList()) {

@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -49,13 +48,6 @@ abstract class ChartScenarios {
 
   ChartScenarios(Map<String, String> values) {
     this.values = values;
-  }
-
-  @BeforeAll
-  static void buildEarlierReleases() throws IOException {
-    for (EarlierRelease earlier : EarlierRelease.values()) {
-      earlier.build();
-    }
   }
 
   @BeforeEach
@@ -104,54 +96,10 @@ abstract class ChartScenarios {
   }
 
   @Test
-  @Order(1)
-  void shouldSurviveARollingUpgradeFromTheFirstRelease() throws Exception {
-    useImageOf(EarlierRelease.FIRST);
-    survives(this::upgrade);
-  }
-
-  @Test
-  @Order(Integer.MAX_VALUE)
-  void backupsShouldContinueAfterAChartUpgrade() throws Exception {
-    if (release.isInstalled()) {
-      release.destroy();
-      writer.forget();
-    }
-    useImageOf(EarlierRelease.FIRST_WITH_CHART);
-    useBackup("s3://backups/upgraded");
-    // Install the old chart with global.storageClass, a Helm value that only the new chart
-    // supports. The upgrade must not apply that value, because Kubernetes forbids changes to volume
-    // claim templates.
-    release.set("global.storageClass", "other").apply(EarlierRelease.FIRST_WITH_CHART.chart());
-    survives(() -> {
-      awaitBackup();
-      assertThatThrownBy(() -> release.tryUpgrade("nameOverride=other"))
-          .hasMessageContaining("would start on empty volumes");
-      // The proxies of the old chart wait for their clients to disconnect, even beyond the
-      // termination grace period. The upgrade may therefore kill them, which is not a failure.
-      List<String> expected =
-          release.pods("proxy").stream()
-              .map(pod -> pod.getMetadata().getName() + "/haproxy outlived its grace period")
-              .toList();
-      upgrade();
-      assertThat(cluster.takeIncidents()).isSubsetOf(expected);
-      release.set("global.storageClass", "");
-      restoreIntoEmptyVolumes();
-    });
-  }
-
-  private void useImageOf(EarlierRelease earlier) throws IOException {
-    cluster.load(earlier.tag(), earlier.image());
-    release.set("image.tag", earlier.tag());
-  }
-
-  private void upgrade() throws Exception {
-    List<Pod> old = release.pods("node", "voter");
-    release.set("image.tag", "").apply();
-    release.awaitRecovery(old);
-    String image = Cluster.REPOSITORY + ":" + Cluster.version();
-    assertThat(release.pods("node", "voter"))
-        .allMatch(pod -> pod.getSpec().getContainers().getFirst().getImage().equals(image));
+  void shouldRefuseAnotherNameThatWouldStartOnEmptyVolumes() throws Exception {
+    survives(() ->
+        assertThatThrownBy(() -> release.tryUpgrade("nameOverride=other"))
+            .hasMessageContaining("would start on empty volumes"));
   }
 
   @Test
@@ -207,7 +155,7 @@ abstract class ChartScenarios {
   }
 
   @Test
-  @Order(Integer.MAX_VALUE - 1)
+  @Order(Integer.MAX_VALUE)
   void shouldRestoreItsBackupIntoEmptyVolumes() throws Exception {
     survives(() -> {
       useBackup("s3://backups/release");

@@ -29,13 +29,6 @@ final class ManualCluster {
       System.exit(inside.waitFor());
     }
     Cluster cluster = new Cluster("manual");
-    StringBuilder tags = new StringBuilder(Cluster.version());
-    for (EarlierRelease earlier : EarlierRelease.values()) {
-      if (Files.exists(earlier.image())) {
-        cluster.load(earlier.tag(), earlier.image());
-        tags.append(" and ").append(earlier.tag());
-      }
-    }
     Bucket.start(cluster);
     Files.writeString(
         Path.of(System.getenv("HOME"), "environment"),
@@ -48,13 +41,13 @@ final class ManualCluster {
         """
         The cluster is up.
           chart:  %s
-          image:  %s, with the tags %s
+          image:  %s, with the tag %s
           bucket: s3://backups at %s, with its keys in the Secret "%s"
           logs:   %s
         """,
         Programs.packaged(".tgz"),
         Cluster.REPOSITORY,
-        tags,
+        Cluster.version(),
         Bucket.ENDPOINT,
         Bucket.SECRET,
         cluster.supervisor().log("events").getParent());

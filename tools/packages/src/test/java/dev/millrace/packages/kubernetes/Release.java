@@ -53,10 +53,7 @@ final class Release {
 
   /** Lints the chart, installs or upgrades the release, and waits until the rollout is complete. */
   void apply() throws Exception {
-    apply(Programs.packaged(".tgz"));
-  }
-
-  void apply(Path chart) throws Exception {
+    Path chart = Programs.packaged(".tgz");
     helm(chart, "lint", "--strict");
     helm(chart, "upgrade", "--install", NAME);
     isInstalled = true;

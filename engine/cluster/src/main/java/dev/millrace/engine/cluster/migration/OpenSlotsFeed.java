@@ -78,7 +78,6 @@ public final class OpenSlotsFeed {
       return;
     }
     if (!informed.containsAll(online)) {
-      cluster.recordKeeper().repeat();
       if (everAnnounced) {
         send(ALL_STABLE);
       }

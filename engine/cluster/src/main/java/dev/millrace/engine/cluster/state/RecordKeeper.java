@@ -102,12 +102,6 @@ public final class RecordKeeper {
     isCheckDue = true;
   }
 
-  /** Writes the record again, for a follower whose earlier release has not kept it. */
-  public void repeat() {
-    written = null;
-    changed();
-  }
-
   /**
    * Calls {@code then} once a condition holds and the state that fulfils it is committed.
    *

@@ -1,7 +1,5 @@
 package dev.millrace.engine.consensus.member;
 
-import org.jspecify.annotations.Nullable;
-
 /**
  * A follower's connection and the offsets acknowledged on it. The values freeze when the connection
  * closes.
@@ -13,19 +11,17 @@ public interface Follower {
   /** The follower's address for clients and other nodes. */
   String address();
 
-  /** The follower's handshake message; null for an older release, which sends none. */
-  Message.@Nullable Hello hello();
+  /** The follower's handshake message. */
+  Message.Hello hello();
 
-  /** Identifies one start of the follower's process; -1 for an older release. */
+  /** Identifies one start of the follower's process. */
   default long incarnation() {
-    Message.Hello hello = hello();
-    return hello == null ? -1 : hello.incarnation();
+    return hello().incarnation();
   }
 
   /** See {@link Profile#zone}. */
   default String zone() {
-    Message.Hello hello = hello();
-    return hello == null ? "" : hello.profile().zone();
+    return hello().profile().zone();
   }
 
   /** The offset that the follower has applied. */

@@ -194,10 +194,9 @@ final class InSync {
 
   /** Returns the lease length that a follower grants, capped at this node's timeout. */
   private long lease(@Nullable Follower follower) {
-    Message.Hello hello = follower == null ? null : follower.hello();
-    return hello == null
+    return follower == null
         ? timeout
-        : Math.min(timeout, TimeUnit.MILLISECONDS.toNanos(hello.leaseMillis()));
+        : Math.min(timeout, TimeUnit.MILLISECONDS.toNanos(follower.hello().leaseMillis()));
   }
 
   /** Returns the offset that a follower has both applied and fsynced. */

@@ -172,10 +172,7 @@ final class Leadership {
   /** The followers that connected in this epoch. */
   private List<Follower> followers() {
     return host.followers().stream()
-        .filter(follower -> {
-          Message.Hello hello = follower.hello();
-          return hello == null || hello.epoch() == group.epoch();
-        })
+        .filter(follower -> follower.hello().epoch() == group.epoch())
         .toList();
   }
 
@@ -337,8 +334,7 @@ final class Leadership {
     }
     for (Follower follower : followers()) {
       Message.Hello other = follower.hello();
-      if (other != null
-          && other.node().equals(hello.node())
+      if (other.node().equals(hello.node())
           && other.incarnation() != hello.incarnation()
           && !other.address().equals(hello.address())) {
         return Verdict.DUPLICATE;

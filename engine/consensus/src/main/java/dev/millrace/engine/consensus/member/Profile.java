@@ -12,7 +12,7 @@ import java.util.TreeSet;
  * @param zone its percent-encoded {@code availability-zone}; empty if it has none
  */
 public record Profile(int priority, String clusterNode, Set<String> abilities, String zone) {
-  /** The default profile, used before a node's handshake and for older releases that send none. */
+  /** The default profile, used before a node's handshake. */
   public static final Profile UNKNOWN = new Profile(100, "", Set.of(), "");
 
   public Profile {
@@ -40,7 +40,7 @@ public record Profile(int priority, String clusterNode, Set<String> abilities, S
   }
 
   static Profile of(String[] tokens, int first) {
-    if (tokens.length < first + 3) {
+    if (tokens.length < first + 4) {
       return UNKNOWN;
     }
     String names = tokens[first + 2];
@@ -48,6 +48,6 @@ public record Profile(int priority, String clusterNode, Set<String> abilities, S
         Integer.parseInt(tokens[first]),
         tokens[first + 1],
         names.isEmpty() ? Set.of() : Set.of(names.split(",", -1)),
-        tokens.length > first + 3 ? tokens[first + 3] : "");
+        tokens[first + 3]);
   }
 }

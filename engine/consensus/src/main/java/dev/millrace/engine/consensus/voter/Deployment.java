@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * and password. Each deployment commits a random ID to its Raft log, and its voters send that ID
  * with every call.
  *
- * <p>A voter has no ID while its directory is new, or until all voters are upgraded. Suppose voter
- * A calls voter B, and either has no ID. B then verifies A by calling the address that A claims to
- * have. The ID in the reply must match the ID in A's call.
+ * <p>A voter has no ID while its directory is new, or until the first ID is committed. Suppose
+ * voter A calls voter B, and either has no ID. B then verifies A by calling the address that A
+ * claims to have. The ID in the reply must match the ID in A's call.
  *
  * <p>Threads: any.
  */
@@ -37,7 +37,6 @@ final class Deployment {
 
   private final Supplier<String> ownId;
   private final Map<ReplicaOf, String> reportedIds = new ConcurrentHashMap<>();
-  private final Set<ReplicaOf> ofEarlierRelease = ConcurrentHashMap.newKeySet();
   private volatile Set<ReplicaOf> listed;
 
   /** Starts with the voters listed in {@code consensus-voters}. */
@@ -55,17 +54,12 @@ final class Deployment {
     listed = Set.copyOf(voters);
   }
 
-  /** Records the deployment ID in a voter's reply. The ID is null for releases that send none. */
-  void replied(ReplicaOf voter, @Nullable String id) {
-    if (id == null) {
-      ofEarlierRelease.add(voter);
-    } else {
-      ofEarlierRelease.remove(voter);
-    }
-    reportedIds.put(voter, id == null ? NO_ID : id);
+  /** Records the deployment ID in a voter's reply. */
+  void replied(ReplicaOf voter, String id) {
+    reportedIds.put(voter, id);
   }
 
-  /** Classifies a caller; {@code caller} is null for a release that does not send its address. */
+  /** Classifies a caller; {@code caller} is null if its address is invalid. */
   Membership of(@Nullable ReplicaOf caller, String id) {
     String own = id();
     if (!own.equals(NO_ID) && !id.equals(NO_ID)) {
@@ -74,10 +68,10 @@ final class Deployment {
     String reported = caller == null ? null : reportedIds.get(caller);
     // If neither this voter nor the caller has a deployment ID, accept a known caller without
     // verifying it. Verification connects to the caller, so it fails if the caller's host name does
-    // not resolve here. During an upgrade, that could cost the quorum.
+    // not resolve here. That could cost the quorum.
     boolean isOurs =
         reported == null
-            ? own.equals(id) && (caller == null || listed.contains(caller))
+            ? own.equals(id) && caller != null && listed.contains(caller)
             : reported.equals(id);
     return isOurs ? Membership.OURS : Membership.UNVERIFIED;
   }
@@ -89,8 +83,7 @@ final class Deployment {
 
   /**
    * Returns the deployment ID that the Raft leader should propose now, or null. Nothing is proposed
-   * while any voter may run an earlier release. Such a voter would drop the ID from its snapshots,
-   * and could later help commit a different ID.
+   * while a voter that may have an ID is unreachable.
    *
    * @param others fresh reports of all other voters
    * @param createdLog whether this leader has created the Raft log
@@ -98,9 +91,8 @@ final class Deployment {
   @Nullable String idToPropose(List<VoterReport> others, boolean createdLog) {
     List<ReplicaOf> replying =
         others.stream().filter(VoterReport::isReachable).map(VoterReport::voter).toList();
-    if ((replying.size() < others.size() && !createdLog)
-        || replying.stream().anyMatch(ofEarlierRelease::contains)
-        || !isMissingAmong(replying)) {
+    if ((replying.size() < others.size() && !createdLog) || !isMissingAmong(replying)) {
+
       return null;
     }
     if (!id().equals(NO_ID)) {

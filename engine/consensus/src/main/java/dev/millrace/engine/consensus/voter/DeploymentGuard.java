@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * detects neither case.
  *
  * <p>The Raft group ID does not help, because it is the same in all deployments. It cannot be
- * changed, because existing voter directories and earlier releases depend on it.
+ * changed, because existing voter directories depend on it.
  *
  * <p>Threads: gRPC's.
  */
@@ -112,7 +112,7 @@ final class DeploymentGuard implements ServerInterceptor, ClientInterceptor {
     ReplicaOf caller = RaftPortGuard.senderOf(headers);
     if (addressee != null && !addressee.equals(self)) {
       faults.refused(caller, "they are meant for " + addressee.text());
-      return wrongVoter(self);
+      return WRONG_VOTER.withDescription("that address leads to another voter, " + self.text());
     }
     String id = Objects.requireNonNullElse(headers.get(ID), Deployment.NO_ID);
     Membership membership = deployment.of(caller, id);
@@ -132,10 +132,6 @@ final class DeploymentGuard implements ServerInterceptor, ClientInterceptor {
         "the voter at that address has not verified yet that the caller is of its deployment");
   }
 
-  private static Status wrongVoter(ReplicaOf found) {
-    return WRONG_VOTER.withDescription("that address leads to another voter, " + found.text());
-  }
-
   /** Adds this voter's deployment ID to the headers of a call or a reply. */
   Metadata withDeploymentId(Metadata headers) {
     headers.put(ID, deployment.id());
@@ -149,10 +145,7 @@ final class DeploymentGuard implements ServerInterceptor, ClientInterceptor {
         next.newCall(method, options), GROUP_INFO.equals(method.getBareMethodName()));
   }
 
-  /**
-   * Checks that each reply comes from the voter that was called. A voter of an earlier release also
-   * replies to calls that are meant for another voter.
-   */
+  /** Sends the deployment ID, and notes what the reply says about the voter that was called. */
   private final class OutgoingCall<Q, R> extends SimpleForwardingClientCall<Q, R> {
     private final boolean isProbe;
     private volatile @Nullable ReplicaOf addressee;
@@ -176,8 +169,7 @@ final class DeploymentGuard implements ServerInterceptor, ClientInterceptor {
     }
 
     private final class Replies extends SimpleForwardingClientCallListener<R> {
-      private @Nullable String id;
-      private @Nullable Status refusal;
+      private String id = Deployment.NO_ID;
 
       Replies(Listener<R> listener) {
         super(listener);
@@ -185,29 +177,22 @@ final class DeploymentGuard implements ServerInterceptor, ClientInterceptor {
 
       @Override
       public void onHeaders(Metadata headers) {
-        id = headers.get(ID);
+        id = Objects.requireNonNullElse(headers.get(ID), Deployment.NO_ID);
         super.onHeaders(headers);
       }
 
       @Override
       public void onMessage(R reply) {
         ReplicaOf to = addressee;
-        ReplicaOf replier = RaftPeers.replierOf(reply);
-        if (to != null && replier != null && !replier.equals(to)) {
-          refusal = wrongVoter(replier);
-          cancel(refusal.getDescription(), null);
-        } else if (refusal == null) {
-          if (isProbe && to != null) {
-            deployment.replied(to, id);
-            faults.replied(to);
-          }
-          super.onMessage(reply);
+        if (isProbe && to != null) {
+          deployment.replied(to, id);
+          faults.replied(to);
         }
+        super.onMessage(reply);
       }
 
       @Override
-      public void onClose(Status reported, Metadata trailers) {
-        Status status = refusal == null ? reported : refusal;
+      public void onClose(Status status, Metadata trailers) {
         ReplicaOf to = addressee;
         if (to != null) {
           record(to, status);

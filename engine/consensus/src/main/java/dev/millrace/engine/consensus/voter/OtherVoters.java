@@ -14,20 +14,6 @@ import java.util.function.Function;
 final class OtherVoters {
   private OtherVoters() {}
 
-  /** Whether the other voter accepts our password and runs a release that predates VOTER STATUS. */
-  static boolean isOfEarlierRelease(ReplicaOf other, PluginContext context) {
-    if (context.config().replication.masterauth.bytes().length == 0) {
-      return false;
-    }
-    try (VoterConnection open = VoterConnection.to(other, context)) {
-      // Only an old release rejects VOTER STATUS as an unknown subcommand. The "?" is invalid on
-      // purpose: a current release then fails fast with another error instead of collecting status.
-      return open.askForLine("VOTER", "STATUS", "?").startsWith("-ERR unknown subcommand");
-    } catch (IOException unreachable) {
-      return false;
-    }
-  }
-
   /** The voter list of the running voters; empty if none replies. */
   static List<ReplicaOf> known(List<ReplicaOf> configured, ReplicaOf self, PluginContext context) {
     return known(configured, self, other -> listOf(other, context));

@@ -74,7 +74,7 @@ final class PeerFaults {
 
   /** Logs a refused incoming call, once per caller and reason. */
   synchronized void refused(@Nullable ReplicaOf caller, String why) {
-    String name = caller == null ? "of an earlier release" : caller.text();
+    String name = caller == null ? "without an address" : caller.text();
     String line = "Refusing the Raft calls of the voter " + name + ": " + why;
     if (refusals.size() < REFUSALS_MAX && refusals.add(line)) {
       log.accept(line);

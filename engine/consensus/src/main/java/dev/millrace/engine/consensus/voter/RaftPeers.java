@@ -6,11 +6,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
-import org.apache.ratis.proto.RaftProtos.GroupInfoReplyProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
@@ -54,20 +50,6 @@ final class RaftPeers {
       }
     }
     return null;
-  }
-
-  /**
-   * Returns the voter that sent a reply, or null if the reply does not reveal that. Some reply
-   * types merely copy the voter's ID from the request.
-   */
-  static @Nullable ReplicaOf replierOf(Object reply) {
-    return switch (reply) {
-      case RequestVoteReplyProto vote -> voterOf(vote.getServerReply().getReplyId());
-      case AppendEntriesReplyProto append -> voterOf(append.getServerReply().getReplyId());
-      case InstallSnapshotReplyProto install -> voterOf(install.getServerReply().getReplyId());
-      case GroupInfoReplyProto info -> voterOf(info.getRole().getSelf().getId());
-      default -> null;
-    };
   }
 
   private static @Nullable ReplicaOf voterOf(ByteString id) {

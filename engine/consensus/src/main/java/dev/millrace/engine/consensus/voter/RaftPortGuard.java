@@ -1,5 +1,6 @@
 package dev.millrace.engine.consensus.voter;
 
+import dev.millrace.engine.config.Release;
 import dev.millrace.engine.config.ReplicaOf;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -44,6 +45,9 @@ final class RaftPortGuard implements ServerInterceptor, ClientInterceptor {
       Status.UNAUTHENTICATED.withDescription(
           "this voter is in protected mode: give all voters the same requirepass and masterauth,"
               + " or set protected-mode no");
+  private static final Status ANONYMOUS =
+      Status.UNAUTHENTICATED.withDescription(
+          "the caller does not name itself: " + Release.UPGRADE_ADVICE);
   private static final Status CATCHING_UP =
       Status.FAILED_PRECONDITION.withDescription("this voter is catching up and cannot vote yet");
 
@@ -51,7 +55,6 @@ final class RaftPortGuard implements ServerInterceptor, ClientInterceptor {
   private final BooleanSupplier isProtected;
   private final String self;
   private final Predicate<String> mayVoteFor;
-  private final EarlierVoters earlier;
 
   /**
    * Outgoing calls use the first non-empty password; incoming calls may use any of the passwords.
@@ -60,10 +63,8 @@ final class RaftPortGuard implements ServerInterceptor, ClientInterceptor {
       List<byte[]> passwords,
       BooleanSupplier isProtected,
       String self,
-      Predicate<String> mayVoteFor,
-      EarlierVoters earlier) {
+      Predicate<String> mayVoteFor) {
     this.isProtected = isProtected;
-    this.earlier = earlier;
     this.digests =
         passwords.stream().filter(each -> each.length > 0).map(RaftPortGuard::digest).toList();
     this.self = self;
@@ -84,7 +85,7 @@ final class RaftPortGuard implements ServerInterceptor, ClientInterceptor {
     return !digests.isEmpty();
   }
 
-  /** The calling voter; null for an earlier release, which does not identify itself. */
+  /** The calling voter; null if the caller does not identify itself. */
   static @Nullable ReplicaOf senderOf(Metadata headers) {
     return ReplicaOf.parse(Objects.requireNonNullElse(headers.get(SENDER), ""));
   }
@@ -106,7 +107,10 @@ final class RaftPortGuard implements ServerInterceptor, ClientInterceptor {
 
   /** Returns OK if an incoming call may be served, or else the status with which to reject it. */
   Status check(MethodDescriptor<?, ?> method, Metadata headers, @Nullable SocketAddress from) {
-    if (requiresPassword() && !isAuthenticated(headers, from)) {
+    if (!headers.containsKey(SENDER)) {
+      return ANONYMOUS;
+    }
+    if (requiresPassword() && !isAuthenticated(headers)) {
       return WRONG_PASSWORD;
     }
     boolean isLocal =
@@ -119,10 +123,7 @@ final class RaftPortGuard implements ServerInterceptor, ClientInterceptor {
         : Status.OK;
   }
 
-  private boolean isAuthenticated(Metadata headers, @Nullable SocketAddress from) {
-    if (!headers.containsKey(SENDER)) {
-      return from instanceof InetSocketAddress remote && earlier.isAt(remote.getAddress());
-    }
+  private boolean isAuthenticated(Metadata headers) {
     byte[] sent = headers.get(PASSWORD);
     return digests.stream().anyMatch(digest -> MessageDigest.isEqual(digest, sent));
   }

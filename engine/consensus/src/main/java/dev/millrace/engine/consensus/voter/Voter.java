@@ -44,18 +44,12 @@ final class Voter implements RegisterMachine.Listener, AutoCloseable {
             .toList();
     ReplicaOf self = address.findIn(configured, ports);
     CatchUp catchUp = new CatchUp(config.persistence.directory());
-    EarlierVoters earlier =
-        new EarlierVoters(
-            configured.stream().filter(each -> !each.equals(self)).toList(),
-            other -> OtherVoters.isOfEarlierRelease(other, context),
-            InetAddress::getByName);
     RaftPortGuard guard =
         new RaftPortGuard(
             List.of(config.replication.masterauth.bytes(), config.server.requirepass.bytes()),
             () -> config.network.protectedMode.value() && !config.tls.replication.value(),
             self.text(),
-            catchUp::mayVoteFor,
-            earlier);
+            catchUp::mayVoteFor);
     List<InetAddress> listening = address.listening();
     if (!guard.requiresPassword()
         && !config.tls.replication.value()
@@ -77,7 +71,7 @@ final class Voter implements RegisterMachine.Listener, AutoCloseable {
     RaftProbe probe = new RaftProbe(settings, self);
     DeploymentWatch watch =
         new DeploymentWatch(deployment, deploymentGuard, faults, raft, probe, configured);
-    health = new VoterHealth(raft, probe, catchUp, earlier, watch, this::failed);
+    health = new VoterHealth(raft, probe, catchUp, watch, this::failed);
   }
 
   CommandGroup commands() {

@@ -73,7 +73,6 @@ final class VoterHealth implements AutoCloseable {
       RaftVoters raft,
       RaftProbe probe,
       CatchUp catchUp,
-      EarlierVoters earlier,
       DeploymentWatch deployment,
       Consumer<String> failed) {
     this.raft = raft;
@@ -83,7 +82,6 @@ final class VoterHealth implements AutoCloseable {
     own = raft.report();
     repeat(this::sample, SAMPLE_MILLIS);
     repeat(this::poll, POLL_MILLIS);
-    repeat(earlier::refresh, POLL_MILLIS);
     repeat(deployment::run, POLL_MILLIS);
   }
 

@@ -1,18 +1,19 @@
 package dev.millrace.engine.consensus.member;
 
-import org.jspecify.annotations.Nullable;
-
 /** A stub follower whose acknowledged offsets are set by the test. */
 class StubFollower implements Follower {
   private final String node;
   private final String address;
-  Message.@Nullable Hello hello;
+  Message.Hello hello;
   long applied;
   long durable = -1;
 
   StubFollower(String node, String address) {
     this.node = node;
     this.address = address;
+    hello =
+        new Message.Hello(
+            "g", 1, "a", node, -1, address, Integer.MAX_VALUE, Committed.NOTHING, Profile.UNKNOWN);
   }
 
   @Override
@@ -26,7 +27,7 @@ class StubFollower implements Follower {
   }
 
   @Override
-  public Message.@Nullable Hello hello() {
+  public Message.Hello hello() {
     return hello;
   }
 

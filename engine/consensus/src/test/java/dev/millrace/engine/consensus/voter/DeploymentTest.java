@@ -3,7 +3,6 @@ package dev.millrace.engine.consensus.voter;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.config.ReplicaOf;
-import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -32,9 +31,9 @@ class DeploymentTest {
   private final DeploymentGuard guard = new DeploymentGuard(A, deployment, faults);
 
   private Code call(MethodDescriptor<?, ?> method, ReplicaOf from, String id, ReplicaOf to) {
-    EarlierVoters earlier = new EarlierVoters(List.of(), _ -> false, InetAddress::ofLiteral);
+
     Metadata headers =
-        new RaftPortGuard(List.of(), () -> false, from.text(), _ -> true, earlier)
+        new RaftPortGuard(List.of(), () -> false, from.text(), _ -> true)
             .withCredentials(new Metadata());
     new DeploymentGuard(from, new Deployment(() -> id, ALL), faults).withDeploymentId(headers);
     AppendEntriesRequestProto request =
@@ -88,13 +87,13 @@ class DeploymentTest {
   }
 
   @Test
-  void appendEntriesShouldRequireADeploymentIdUnlessTheSenderRunsAnOldRelease() {
+  void appendEntriesShouldRequireADeploymentIdUnlessTheSenderHasNone() {
     ownId = "ours";
     assertThat(append(B, NONE)).isEqualTo(Code.ABORTED);
     deployment.replied(B, "ours");
     assertThat(append(B, NONE)).isEqualTo(Code.ABORTED);
     assertThat(call(AdminProtocolServiceGrpc.getGroupInfoMethod(), B, NONE, A)).isEqualTo(Code.OK);
-    deployment.replied(B, null);
+    deployment.replied(B, NONE);
     assertThat(append(B, NONE)).isEqualTo(Code.OK);
   }
 
@@ -103,12 +102,11 @@ class DeploymentTest {
   }
 
   @Test
-  void shouldProposeADeploymentIdOnlyAfterAllVotersAreUpgraded() {
+  void shouldProposeADeploymentIdOnlyOnceAllVotersReply() {
     deployment.replied(B, NONE);
     assertThat(deployment.idToPropose(others(VoterState.UNREACHABLE), false)).isNull();
     assertThat(deployment.idToPropose(others(VoterState.UNREACHABLE), true)).isNotEmpty();
-    deployment.replied(C, null);
-    assertThat(deployment.idToPropose(others(VoterState.FOLLOWER), true)).isNull();
+
     deployment.replied(C, NONE);
     String id = String.valueOf(deployment.idToPropose(others(VoterState.FOLLOWER), false));
     assertThat(DeploymentIdFile.idIn(DeploymentIdFile.lineOf(id))).isEqualTo(id);

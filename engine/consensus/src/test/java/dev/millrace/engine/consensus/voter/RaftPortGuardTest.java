@@ -2,11 +2,9 @@ package dev.millrace.engine.consensus.voter;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.engine.config.ReplicaOf;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
@@ -23,19 +21,14 @@ class RaftPortGuardTest {
   private static final InetSocketAddress HERE =
       new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
 
-  private boolean isOtherVoterEarlier;
   private boolean isProtected = true;
-  private final EarlierVoters earlier =
-      new EarlierVoters(
-          List.of(new ReplicaOf("b", 1)), _ -> isOtherVoterEarlier, _ -> HERE.getAddress());
 
   private RaftPortGuard guard(boolean mayVote, String... passwords) {
     return new RaftPortGuard(
         Stream.of(passwords).map(each -> each.getBytes(StandardCharsets.UTF_8)).toList(),
         () -> isProtected,
         "a:1",
-        _ -> mayVote,
-        earlier);
+        _ -> mayVote);
   }
 
   private static Status.Code append(RaftPortGuard from, RaftPortGuard to) {
@@ -65,26 +58,16 @@ class RaftPortGuardTest {
   }
 
   @Test
-  void shouldExemptOlderReleasesFromAuthentication() {
-    RaftPortGuard guarded = guard(true, "secret");
-    InetSocketAddress elsewhere = new InetSocketAddress(InetAddress.ofLiteral("192.0.2.1"), 1);
-    isOtherVoterEarlier = true;
-    assertThat(guarded.check(APPEND, new Metadata(), HERE).isOk()).isFalse();
-
-    earlier.refresh();
-    assertThat(guarded.check(APPEND, new Metadata(), HERE).isOk()).isTrue();
-    assertThat(guarded.check(APPEND, new Metadata(), elsewhere).isOk()).isFalse();
-    assertThat(append(guard(true, "other"), guarded)).isEqualTo(Status.Code.UNAUTHENTICATED);
-
-    isOtherVoterEarlier = false;
-    earlier.refresh();
-    assertThat(guarded.check(APPEND, new Metadata(), HERE).isOk()).isFalse();
+  void shouldRejectACallerThatDoesNotNameItself() {
+    assertThat(guard(true, "secret").check(APPEND, new Metadata(), HERE).getDescription())
+        .contains("0.9.0");
   }
 
   @Test
   void shouldAcceptEntriesButGrantNoVoteWhileCatchingUp() {
-    assertThat(guard(false).check(APPEND, new Metadata(), HERE).isOk()).isTrue();
-    assertThat(guard(false).check(VOTE, new Metadata(), HERE).isOk()).isFalse();
-    assertThat(guard(true).check(VOTE, new Metadata(), HERE).isOk()).isTrue();
+    Metadata headers = guard(true).withCredentials(new Metadata());
+    assertThat(guard(false).check(APPEND, headers, HERE).isOk()).isTrue();
+    assertThat(guard(false).check(VOTE, headers, HERE).isOk()).isFalse();
+    assertThat(guard(true).check(VOTE, headers, HERE).isOk()).isTrue();
   }
 }
