@@ -19,15 +19,15 @@ final class BackgroundRetention {
     CLOSED
   }
 
-  private final SegmentedLog log;
+  private final LogRetention retention;
   private final JournalHealth health;
   private final Executor thread;
   private final AtomicReference<State> state = new AtomicReference<>(State.SERVED);
   private final ReentrantLock passLock = new ReentrantLock();
   private volatile @Nullable Throwable failure;
 
-  BackgroundRetention(SegmentedLog log, JournalHealth health, Executor thread) {
-    this.log = log;
+  BackgroundRetention(LogRetention retention, JournalHealth health, Executor thread) {
+    this.retention = retention;
     this.health = health;
     this.thread = thread;
   }
@@ -56,7 +56,7 @@ final class BackgroundRetention {
   }
 
   private void runPass() throws IOException {
-    RetentionPass pass = log.newRetentionPass();
+    RetentionPass pass = retention.newPass();
     boolean hasMore;
     do {
       hasMore = pass.advance();

@@ -10,9 +10,13 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A base snapshot (RDB file) of an open AOF, with the file's checksum. Thread-safe. */
 final class Base extends CheckedFile {
+  private static final Logger LOG = LoggerFactory.getLogger(Base.class);
+
   private final BaseInfo info;
   private volatile Content content;
   private volatile @Nullable Integer headCrc32c;
@@ -65,7 +69,7 @@ final class Base extends CheckedFile {
         headCrc32c = (int) crc.getValue();
       }
     } catch (IOException e) {
-      SegmentedLog.LOGGER.warn(
+      LOG.warn(
           "Cannot read {}, so a replica that has a part of it may need a new full sync: {}",
           fileName(),
           FileErrors.of(e));

@@ -2,7 +2,6 @@ package dev.millrace.aof;
 
 import dev.millrace.aof.directory.LogFiles;
 import dev.millrace.aof.files.DiskFullException;
-import dev.millrace.aof.files.FileStamp;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
@@ -25,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by: the snapshot thread. Other threads may read the file up to {@link #bytesWritten}.
  */
-public final class BaseDraft implements WritableByteChannel {
+public final class BaseDraft implements WritableByteChannel, SpaceReservation {
   /**
    * Extra disk space that a new base snapshot reserves for updating the manifest and the ledger.
    */
@@ -45,7 +44,8 @@ public final class BaseDraft implements WritableByteChannel {
   /** The same while the AOF is far behind. Much more would make the kernel queue all at once. */
   private static final long AHEAD_OF_BUSY_DISK_BYTES_MAX = 256L << 20;
 
-  private final SegmentedLog log;
+  private final Catalog log;
+  private final LogRetention retention;
   private final long offset;
   private final Pin pin;
   private final long expectedBytes;
@@ -57,7 +57,6 @@ public final class BaseDraft implements WritableByteChannel {
   private volatile @Nullable SegmentFile file;
   private volatile long position;
   private volatile boolean done;
-  private volatile @Nullable FileStamp stamp;
 
   private long writtenBack;
   private long waitedAt;
@@ -73,9 +72,10 @@ public final class BaseDraft implements WritableByteChannel {
    * @param pin protects segments from deletion. The draft releases it on close, or at once if the
    *     file cannot be created
    */
-  BaseDraft(SegmentedLog log, String prefix, long offset, Pin pin, long expectedBytes)
+  BaseDraft(BaseDrafts drafts, String prefix, long offset, Pin pin, long expectedBytes)
       throws IOException {
-    this.log = log;
+    this.log = drafts.catalog();
+    this.retention = drafts.retention();
     this.offset = offset;
     this.pin = pin;
     this.expectedBytes = expectedBytes;
@@ -91,11 +91,12 @@ public final class BaseDraft implements WritableByteChannel {
   }
 
   /**
-   * Wraps a base snapshot that was already received from a master and verified, so that {@link
-   * SegmentedLog#restart} can install it. Takes ownership of the file.
+   * Wraps a base snapshot that was already received from a master and verified, so that {@code
+   * SegmentedLog.restart} can install it. Takes ownership of the file.
    */
-  BaseDraft(SegmentedLog log, BaseIdentity received, SegmentFile file) {
-    this.log = log;
+  BaseDraft(BaseDrafts drafts, BaseIdentity received, SegmentFile file) {
+    this.log = drafts.catalog();
+    this.retention = drafts.retention();
     this.offset = received.offset();
     this.pin = Check.present(log.pin(Long.MAX_VALUE), "a pin that keeps nothing");
     this.expectedBytes = 0;
@@ -128,7 +129,8 @@ public final class BaseDraft implements WritableByteChannel {
    * @param written the AOF's end offset. Appends pause only after the AOF has reached the
    *     snapshot's offset
    */
-  boolean isShortOfSpace(long written) throws IOException {
+  @Override
+  public boolean isShortOfSpace(long written) throws IOException {
     if (done || written < Math.max(offset, roomUpTo)) {
       return false;
     }
@@ -137,11 +139,8 @@ public final class BaseDraft implements WritableByteChannel {
     return spareBytes < 0;
   }
 
-  /**
-   * Returns the disk space needed to finish this base snapshot. If less is free, old segments may
-   * be deleted even though a reader still needs them.
-   */
-  long reservedBytes() {
+  @Override
+  public long reservedBytes() {
     return done || file == null || position >= expectedBytes ? 0 : missingBytes();
   }
 
@@ -152,10 +151,6 @@ public final class BaseDraft implements WritableByteChannel {
   /** Whether this is a snapshot of the local dataset rather than another server's. */
   boolean isRenewal() {
     return temporaryName.startsWith(LogFiles.TEMPORARY_PREFIX + RENEWAL);
-  }
-
-  String temporaryName() {
-    return temporaryName;
   }
 
   /** Opens the temporary file, which is gone once the draft is installed or closed. Any thread. */
@@ -186,7 +181,7 @@ public final class BaseDraft implements WritableByteChannel {
     int n = bytes.remaining();
     ByteBuffer duplicate = bytes.duplicate();
     long at = position;
-    requireSpace(log.store(), log, temporaryName, at, n);
+    requireSpace(log.store(), retention, temporaryName, at, n);
     openFile().write(bytes, at);
     if (at < BaseIdentity.HEAD_BYTES) {
       headCrc.update(duplicate.slice().limit((int) Math.min(n, BaseIdentity.HEAD_BYTES - at)));
@@ -220,7 +215,7 @@ public final class BaseDraft implements WritableByteChannel {
    */
   private boolean isDiskBehind() {
     return log.writtenOffset() - log.durableOffset()
-        > LogSyncer.BATCH_SEGMENTS_MAX * log.options().segmentBytes();
+        > Tail.BATCH_SEGMENTS_MAX * log.options().segmentBytes();
   }
 
   private void writeBackPiece(long limit) throws IOException {
@@ -232,15 +227,15 @@ public final class BaseDraft implements WritableByteChannel {
   /**
    * Throws if adding {@code bytes} to a file at {@code position} would fill the volume.
    *
-   * @param log the AOF that first makes room, if the file is in the directory of one
+   * @param retention first makes room, if the file is in the directory of an AOF
    */
   static void requireSpace(
-      SegmentStore store, @Nullable SegmentedLog log, String name, long position, int bytes)
+      SegmentStore store, @Nullable LogRetention retention, String name, long position, int bytes)
       throws IOException {
     long neededBytes = bytes + 2 * CHECK_EVERY_BYTES;
     if ((position + bytes) / CHECK_EVERY_BYTES > position / CHECK_EVERY_BYTES
         && store.usableBytes() < neededBytes
-        && (log == null || !log.retention().makeRoom(neededBytes))) {
+        && (retention == null || !retention.makeRoom(neededBytes))) {
       // Fail the snapshot just before the disk is really full. AOF appends need the remaining
       // space, or client writes would be refused.
       throw new DiskFullException(
@@ -253,8 +248,7 @@ public final class BaseDraft implements WritableByteChannel {
    * segment at the snapshot's offset.
    */
   public void adopt() throws IOException {
-    finish();
-    log.adopt(this);
+    retention.adopt(finish());
     done = true;
     pin.close();
   }
@@ -268,21 +262,13 @@ public final class BaseDraft implements WritableByteChannel {
   }
 
   /** Fsyncs and closes the file. */
-  void finish() throws IOException {
+  FinishedBase finish() throws IOException {
     SegmentFile open = openFile();
     open.sync();
     file = null;
     open.close();
-    stamp = log.store().stamp(temporaryName);
-  }
-
-  /**
-   * Returns the finished file's {@link FileStamp}, which is used to detect changes by other
-   * programs. The stamp is taken before the file is renamed into place, so that even a change right
-   * after the rename is detected.
-   */
-  @Nullable FileStamp stamp() {
-    return stamp;
+    return new FinishedBase(
+        offset, temporaryName, position, crc32c(), log.store().stamp(temporaryName));
   }
 
   private SegmentFile openFile() throws IOException {

@@ -28,7 +28,7 @@ public final class BoundaryScan implements AutoCloseable {
   private long position;
   private long boundary;
 
-  public BoundaryScan(SegmentedLog log, StreamScanner scanner, long offset) throws IOException {
+  public BoundaryScan(Catalog log, StreamScanner scanner, long offset) throws IOException {
     this.segment = log.requireSegmentAt(offset);
     this.pieces = scanner.inPieces();
     this.end = offset - segment.start();
@@ -38,7 +38,7 @@ public final class BoundaryScan implements AutoCloseable {
   }
 
   /** Runs a whole scan, and returns its {@link #boundary}. */
-  public static long lastBoundary(SegmentedLog log, StreamScanner scanner, long offset)
+  public static long lastBoundary(Catalog log, StreamScanner scanner, long offset)
       throws IOException {
     try (BoundaryScan scan = new BoundaryScan(log, scanner, offset)) {
       while (!scan.isDone()) {

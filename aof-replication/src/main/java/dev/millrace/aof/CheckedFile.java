@@ -7,7 +7,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A segment or base, with its expected content and the results of {@link FileChecks}.
+ * A segment or base, with its expected content and the results of its checks.
  *
  * <p>Thread-safe. The results are written by the checking threads.
  */
@@ -27,8 +27,7 @@ abstract sealed class CheckedFile permits Segment, Base {
   private volatile long verifiedMillis = NEVER;
   private volatile @Nullable String problem;
 
-  /** The verification that {@link SendCheck}s have begun. Guarded by this. */
-  @Nullable Verification unfinished;
+  private @Nullable Verification unfinished;
 
   abstract String fileName();
 
@@ -36,6 +35,13 @@ abstract sealed class CheckedFile permits Segment, Base {
   abstract long start();
 
   abstract Content content();
+
+  /** Exchanges the verification that readers share. The caller synchronizes on this file. */
+  final @Nullable Verification swapUnfinished(@Nullable Verification next) {
+    Verification before = unfinished;
+    unfinished = next;
+    return before;
+  }
 
   /** Bytes saved by compression. */
   long savedBytes() {

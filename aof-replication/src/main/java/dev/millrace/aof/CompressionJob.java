@@ -2,9 +2,8 @@ package dev.millrace.aof;
 
 import dev.millrace.aof.directory.CompressedIndex;
 import dev.millrace.aof.directory.CompressedSegment;
-import dev.millrace.aof.directory.LogFiles;
+import dev.millrace.aof.directory.TemporaryNames;
 import dev.millrace.aof.files.DiskFullException;
-import dev.millrace.aof.files.DiskStep;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
@@ -39,7 +38,7 @@ import java.util.zip.CRC32C;
  * <p>Owned by: the thread that compresses.
  */
 final class CompressionJob {
-  static final String TEMPORARY = LogFiles.TEMPORARY_PREFIX + "compressing.zst";
+  private static final String TEMPORARY = TemporaryNames.COMPRESSING;
 
   private static final int STORED_PERCENT_MAX = 90;
   private static final int SAMPLED_FRAMES = 8;
@@ -49,19 +48,26 @@ final class CompressionJob {
     private static final long serialVersionUID = 1;
   }
 
-  private final SegmentedLog log;
+  private final Catalog log;
   private final SegmentStore store;
-  private final HeldSegments segments;
+  private final FileChecks checks;
+  private final SegmentCompression compression;
   private final Segment segment;
   private final long plainBytes;
   private final LongPredicate throttle;
   private final ByteBuffer frame = ByteBuffer.allocate(SeekTable.FRAME_BYTES);
   private long storedBytes;
 
-  CompressionJob(SegmentedLog log, HeldSegments segments, Segment segment, LongPredicate throttle) {
+  CompressionJob(
+      Catalog log,
+      FileChecks checks,
+      SegmentCompression compression,
+      Segment segment,
+      LongPredicate throttle) {
     this.log = log;
     this.store = log.store();
-    this.segments = segments;
+    this.checks = checks;
+    this.compression = compression;
     this.segment = segment;
     this.plainBytes = segment.content().bytes();
     this.throttle = throttle;
@@ -84,13 +90,13 @@ final class CompressionJob {
     } catch (IOException e) {
       // The cause may be a corrupt source segment. Verify the segment, so that any corruption is
       // reported in the usual way.
-      log.checks().verify(segment);
+      checks.verify(segment);
       if (log.isClosed() || log.held().start() > segment.start()) {
         return false;
       }
       throw new IOException(segment.fileName() + ": " + FileErrors.of(e), e);
     } finally {
-      log.runLocked(this::deleteUnused);
+      log.edit(_ -> deleteUnused());
     }
   }
 
@@ -119,9 +125,9 @@ final class CompressionJob {
    */
   private boolean compress(SegmentFile plain) throws IOException {
     if (segment.content().crc32c() == null) {
-      log.checks().verify(segment);
+      checks.verify(segment);
     }
-    runLocked(() -> {
+    runLocked(_ -> {
       store.delete(TEMPORARY);
       store.create(TEMPORARY).close();
     });
@@ -163,7 +169,7 @@ final class CompressionJob {
    * leaves room for client writes. Space reserved for a new base snapshot does not count as free.
    */
   private void requireSpace(long bytes) throws IOException {
-    if (store.usableBytes() - log.drafts().reservedBytes() - bytes < storedBytes) {
+    if (store.usableBytes() - log.reservation().reservedBytes() - bytes < storedBytes) {
       throw new CancelledException();
     }
   }
@@ -188,7 +194,7 @@ final class CompressionJob {
    */
   private void install() throws IOException {
     Segment compressed = segment.compressed(storedBytes);
-    runLocked(() -> {
+    runLocked(_ -> {
       // Fsync the ledger first, because recovery deletes a compressed segment whose checksum is not
       // in the ledger.
       log.ledger().sync();
@@ -197,8 +203,8 @@ final class CompressionJob {
     store.syncDirectory();
     compressed.stamp(store.stamp(compressed.fileName()));
     compressed.verified(log.environment().monotonicMillis());
-    runLocked(() -> {
-      if (!segments.exchangeUnlessRead(segment, compressed)) {
+    runLocked(edit -> {
+      if (!edit.compress(segment, compressed)) {
         throw new CancelledException();
       }
       store.delete(segment.fileName());
@@ -207,7 +213,7 @@ final class CompressionJob {
 
   private void deleteUnused() throws IOException {
     store.delete(TEMPORARY);
-    Segment now = segments.find(segment.start());
+    Segment now = log.segmentAt(segment.start());
     if (now == null || now.start() != segment.start() || now.form() != Segment.Form.COMPRESSED) {
       store.delete(segment.name().compressedFileName());
     }
@@ -227,13 +233,13 @@ final class CompressionJob {
     }
   }
 
-  private void runLocked(DiskStep step) throws IOException {
+  private void runLocked(Edit.Step step) throws IOException {
     boolean isOpen =
-        log.runLocked(() -> {
+        log.edit(edit -> {
           if (!isWanted()) {
             throw new CancelledException();
           }
-          step.run();
+          step.run(edit);
         });
     if (!isOpen) {
       throw new CancelledException();
@@ -242,7 +248,7 @@ final class CompressionJob {
 
   private boolean isWanted() {
     return !log.isClosed()
-        && segment.equals(segments.find(segment.start()))
-        && log.compression().mayCompress(segment);
+        && segment.equals(log.segmentAt(segment.start()))
+        && compression.mayCompress(segment);
   }
 }

@@ -20,6 +20,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Detects segments and base snapshots that were deleted, changed or corrupted while the server is
@@ -34,6 +36,8 @@ import org.jspecify.annotations.Nullable;
  * called by any thread except the executor.
  */
 public final class FileChecks {
+  private static final Logger LOG = LoggerFactory.getLogger(FileChecks.class);
+
   /** Returned by {@link #repairOffset} when all files needed for a restart are intact. */
   public static final long NO_REPAIR = -1;
 
@@ -43,20 +47,20 @@ public final class FileChecks {
    */
   private static final long RECENT_BYTES = 128L << 20;
 
-  private final SegmentedLog log;
+  private final Catalog log;
   private final SegmentStore store;
   private final StreamScanner scanner;
-  private final HeldSegments segments;
-  private final HeldBases bases;
   private final AtomicLong badFiles = new AtomicLong();
   private volatile List<Long> doubts = List.of();
 
-  FileChecks(SegmentedLog log, StreamScanner scanner, HeldSegments segments, HeldBases bases) {
+  FileChecks(Catalog log, StreamScanner scanner) {
     this.log = log;
     this.store = log.store();
     this.scanner = scanner;
-    this.segments = segments;
-    this.bases = bases;
+  }
+
+  Catalog catalog() {
+    return log;
   }
 
   /** How many files were found missing or corrupt since the AOF was opened. */
@@ -86,10 +90,10 @@ public final class FileChecks {
    * needed.
    */
   public long repairOffset() {
-    List<Base> all = bases.files();
+    List<Base> all = log.baseFiles();
     long from = all.isEmpty() ? 0 : all.getFirst().start();
     long offset = !all.isEmpty() && all.getFirst().isBad() ? from : NO_REPAIR;
-    for (Segment segment : segments.all()) {
+    for (Segment segment : log.segments()) {
       if (segment.isBad() && segment.start() >= from) {
         offset = segment.end(log.writtenOffset());
       }
@@ -115,7 +119,7 @@ public final class FileChecks {
   }
 
   private @Nullable Base intact(BaseInfo base) {
-    for (Base file : bases.files()) {
+    for (Base file : log.baseFiles()) {
       if (file.info().equals(base) && !file.isBad()) {
         return file;
       }
@@ -132,7 +136,7 @@ public final class FileChecks {
     List<SegmentFile> opened = new ArrayList<>(1);
     // Compare the checksum and open the file under the AOF's lock. An AOF rewrite replaces the file
     // before it updates the recorded checksum, so we could otherwise open the wrong file.
-    log.runLocked(() -> {
+    log.edit(_ -> {
       if (Objects.equals(checksumOf(base), crc32c)) {
         opened.add(store.openToRead(new BaseName(base.offset()).fileName()));
       }
@@ -166,7 +170,7 @@ public final class FileChecks {
 
   /** Checks the segments that a replica at {@code offset} needs, before its resync is accepted. */
   public void checkFrom(long offset) throws IOException {
-    for (Segment segment : segments.all()) {
+    for (Segment segment : log.segments()) {
       if (segment.end(Long.MAX_VALUE) > offset) {
         check(segment);
       }
@@ -175,7 +179,7 @@ public final class FileChecks {
 
   /** Throws unless all segments from {@code offset} on are intact. */
   public void requireIntactFrom(long offset) throws IOException {
-    for (Segment segment : segments.all()) {
+    for (Segment segment : log.segments()) {
       if (segment.end(Long.MAX_VALUE) > offset) {
         new SendCheck(this, segment, Scope.ALL_FILES).complete();
       }
@@ -198,9 +202,9 @@ public final class FileChecks {
    */
   public void checkSegmentsForRestart() throws IOException {
     checkStampsForRestart();
-    long from = bases.all().isEmpty() ? 0 : bases.all().getFirst().offset();
+    long from = log.bases().isEmpty() ? 0 : log.bases().getFirst().offset();
     long recent = log.writtenOffset() - RECENT_BYTES;
-    for (Segment segment : segments.all()) {
+    for (Segment segment : log.segments()) {
       if (segment.start() >= from
           && segment.end(Long.MAX_VALUE) > recent
           && segment.verifiedMillis() == CheckedFile.NEVER) {
@@ -210,7 +214,7 @@ public final class FileChecks {
   }
 
   private void checkStampsForRestart() throws IOException {
-    List<Base> all = bases.files();
+    List<Base> all = log.baseFiles();
     if (!all.isEmpty()) {
       check(all.getFirst());
     }
@@ -219,8 +223,8 @@ public final class FileChecks {
 
   /** Returns all base files followed by all segments, each group newest first. */
   List<CheckedFile> files() {
-    List<CheckedFile> all = new ArrayList<>(bases.files());
-    all.addAll(Arrays.asList(segments.all()).reversed());
+    List<CheckedFile> all = new ArrayList<>(log.baseFiles());
+    all.addAll(Arrays.asList(log.segments()).reversed());
     return all;
   }
 
@@ -269,7 +273,7 @@ public final class FileChecks {
    * nothing left to verify.
    */
   public long verifyStep(BaseInfo base) throws IOException {
-    for (Base file : bases.files()) {
+    for (Base file : log.baseFiles()) {
       if (file.start() == base.offset()) {
         return new SendCheck(this, file, Scope.COMPLETE_FILES).step();
       }
@@ -342,13 +346,13 @@ public final class FileChecks {
    * replaced the file, which is checked under the AOF's lock.
    */
   void markBad(CheckedFile file, String problem) throws IOException {
-    log.runLocked(() -> {
+    log.edit(_ -> {
       if (file.isBad() || !files().contains(file)) {
         return;
       }
       file.problem(problem);
       badFiles.incrementAndGet();
-      SegmentedLog.LOGGER.error(
+      LOG.error(
           "AOF file {} {}. {}",
           store.directory().resolve(file.fileName()),
           problem,
@@ -357,7 +361,7 @@ public final class FileChecks {
   }
 
   private String consequence(CheckedFile file) {
-    List<BaseInfo> all = bases.all();
+    List<BaseInfo> all = log.bases();
     if (all.isEmpty() || file.start() >= all.getFirst().offset()) {
       return "A restart needs it: repairing the AOF with a new base from the dataset in memory.";
     }
@@ -374,12 +378,12 @@ public final class FileChecks {
    * base replaces only the segments before it, and this empty segment would come after it.
    */
   private void recreate(Segment empty) throws IOException {
-    log.runLocked(() -> {
-      if (empty == segments.open() && !store.exists(empty.fileName())) {
+    log.edit(_ -> {
+      if (empty == log.openSegment() && !store.exists(empty.fileName())) {
         store.create(empty.fileName()).close();
         store.syncDirectory();
         empty.markRecreated();
-        SegmentedLog.LOGGER.warn(
+        LOG.warn(
             "AOF file {} was missing and has been recreated; it was empty.",
             store.directory().resolve(empty.fileName()));
       }

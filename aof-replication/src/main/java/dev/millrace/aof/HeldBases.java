@@ -4,20 +4,18 @@ import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.ledger.Ledger;
 import dev.millrace.aof.ledger.LedgerRecord;
-import dev.millrace.aof.retention.BaseClaims;
 import dev.millrace.backlog.Environment;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Set;
 import java.util.function.LongSupplier;
 
 /**
  * The base snapshots of an open AOF, newest first, at most one per offset. A base is added only
  * after its file is durable and listed in the manifest.
  *
- * <p>Owned by: the holder of {@link SegmentedLog}'s lock; {@link #all} is thread-safe.
+ * <p>Owned by: the holder of the {@link Catalog}'s lock; {@link #all} is thread-safe.
  */
 final class HeldBases {
   private final SegmentStore store;
@@ -26,7 +24,6 @@ final class HeldBases {
   private final Environment environment;
   private final ManifestFile manifest;
   private final PendingDeletions deletions;
-  private final BaseClaims claims;
 
   // Immutable and replaced whole, so that readers need no lock.
   private volatile List<Base> files = List.of();
@@ -49,16 +46,11 @@ final class HeldBases {
     this.environment = environment;
     this.manifest = manifest;
     this.deletions = deletions;
-    this.claims = new BaseClaims(store);
     replace(found);
   }
 
   List<BaseInfo> all() {
     return bases;
-  }
-
-  BaseClaims claims() {
-    return claims;
   }
 
   List<Base> files() {
@@ -70,7 +62,7 @@ final class HeldBases {
     return beganEmpty;
   }
 
-  /** See {@link LogRetention#beganAt}. */
+  /** See {@link Catalog#beganAt}. */
   long beganAt() {
     return beganAt;
   }
@@ -101,7 +93,7 @@ final class HeldBases {
   }
 
   /**
-   * Installs a finished, fsynced {@link BaseDraft} as the current base snapshot:
+   * Installs a finished file as the current base snapshot:
    *
    * <pre>
    * 1. If an old base has the same offset, invalidate its ledger record. If there is
@@ -117,7 +109,7 @@ final class HeldBases {
    * file. After step 3, startup uses the new base. A crash may leave either base without a ledger
    * record. That base is still valid, but startup cannot check its length.
    */
-  void adopt(BaseDraft draft, Segment[] segments) throws IOException {
+  void adopt(FinishedBase draft, Segment[] segments) throws IOException {
     long offset = draft.offset();
     BaseName name = new BaseName(offset);
     if (bases.stream().anyMatch(b -> b.offset() == offset)) {
@@ -138,9 +130,9 @@ final class HeldBases {
     manifest.setBase(name, segments);
     ledger.append(
         new LedgerRecord.BaseAdopted(
-            offset, draft.bytesWritten(), clockMillis.getAsLong(), draft.crc32c()));
+            offset, draft.bytes(), clockMillis.getAsLong(), draft.crc32c()));
     ledger.syncUnlessDiskFull();
-    BaseInfo info = BaseInfo.of(store, name, draft.bytesWritten());
+    BaseInfo info = BaseInfo.of(store, name, draft.bytes());
     add(Base.trusted(info, draft.crc32c(), draft.stamp(), environment.monotonicMillis()));
   }
 
@@ -150,36 +142,6 @@ final class HeldBases {
     all.add(base);
     all.sort(Comparator.comparingLong(Base::start).reversed());
     replace(all);
-  }
-
-  /** Deletes the missing and corrupt bases, except the newest. */
-  void deleteBadOldBases() {
-    files.stream().skip(1).filter(Base::isBad).map(Base::info).forEach(this::delete);
-  }
-
-  /**
-   * Returns the bases that replication does not need, oldest first. It needs the newest {@code
-   * count}, and a few that replicas have reserved for a full sync. If too many are reserved, older
-   * bases take priority, so that a new full sync never displaces a running one.
-   */
-  List<BaseInfo> spare(int count, Set<Long> claimed) {
-    List<BaseInfo> older = new ArrayList<>(bases.stream().skip(count).toList().reversed());
-    older.removeAll(
-        older.stream()
-            .filter(base -> claimed.contains(base.offset()))
-            .limit(BaseClaims.RESERVED_MAX)
-            .toList());
-    return older;
-  }
-
-  /** Deletes the oldest superseded base, preferring bases that no replica has reserved. */
-  void deleteLeastNeeded(Set<Long> claimed) {
-    delete(
-        bases.stream()
-            .skip(1)
-            .filter(base -> !claimed.contains(base.offset()))
-            .min(Comparator.comparingLong(BaseInfo::offset))
-            .orElse(bases.getLast()));
   }
 
   /** Takes a base out of the AOF, and leaves its file to {@link PendingDeletions}. */

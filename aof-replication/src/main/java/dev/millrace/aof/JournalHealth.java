@@ -7,6 +7,8 @@ import dev.millrace.backlog.Environment;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.NoSuchFileException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the state of a {@link Journal}, and retries disk operations that failed for lack of space
@@ -16,6 +18,8 @@ import java.nio.file.NoSuchFileException;
  * <p>Thread-safe.
  */
 final class JournalHealth {
+  private static final Logger LOG = LoggerFactory.getLogger(JournalHealth.class);
+
   private static final long FULL_RETRY_NANOS = 100_000_000L;
 
   /**
@@ -28,7 +32,8 @@ final class JournalHealth {
   private static final int ATTEMPTS_WITH_MISSING_FILE = 5;
 
   private final Environment environment;
-  private final SegmentedLog log;
+  private final Catalog log;
+  private final LogRetention retention;
   private final FailureListener listener;
   private volatile JournalState state = JournalState.RUNNING;
   private volatile boolean aborted;
@@ -36,9 +41,10 @@ final class JournalHealth {
   // Guarded by this.
   private int waitingThreads;
 
-  JournalHealth(SegmentedLog log, FailureListener listener) {
+  JournalHealth(Catalog log, LogRetention retention, FailureListener listener) {
     this.environment = log.environment();
     this.log = log;
+    this.retention = retention;
     this.listener = listener;
   }
 
@@ -88,13 +94,13 @@ final class JournalHealth {
         }
         // Try to free space by running retention. It may delete more than last time, because the
         // free space or the settings may have changed.
-        pass = pass == null ? log.newRetentionPass() : pass;
+        pass = pass == null ? retention.newPass() : pass;
         if (deleteNext(pass)) {
           // One file may be enough for the step.
           continue;
         }
         boolean hasFreed =
-            pass.hasFreedSpace() || (quietRetries <= 1 && log.retention().deleteSpareFile() > 0);
+            pass.hasFreedSpace() || (quietRetries <= 1 && retention.deleteSpareFile() > 0);
         pass = null;
         quietRetries = hasFreed ? RETRIES_AFTER_DELETION : Math.max(0, quietRetries - 1);
         if (!waiting && quietRetries == 0) {
@@ -144,9 +150,9 @@ final class JournalHealth {
   synchronized void enter(JournalState next, String reason) {
     state = next;
     if (next == JournalState.RUNNING || next == JournalState.STOPPED) {
-      SegmentedLog.LOGGER.info("AOF journal: {}", next);
+      LOG.info("AOF journal: {}", next);
     } else {
-      SegmentedLog.LOGGER.error("AOF journal: {}: {}", next, reason);
+      LOG.error("AOF journal: {}: {}", next, reason);
     }
     listener.onStateChange(next, reason);
   }

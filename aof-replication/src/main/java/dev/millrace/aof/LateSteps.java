@@ -5,6 +5,8 @@ import dev.millrace.aof.files.DiskStep;
 import java.io.IOException;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs the disk operations that startup must complete before the first append to the AOF. If the
@@ -14,6 +16,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * <p>Owned by: the thread that starts the server, then the journal thread.
  */
 final class LateSteps {
+  private static final Logger LOG = LoggerFactory.getLogger(LateSteps.class);
 
   private final Queue<DiskStep> pending = new ConcurrentLinkedQueue<>();
 
@@ -23,8 +26,7 @@ final class LateSteps {
     try {
       finish();
     } catch (DiskFullException e) {
-      SegmentedLog.LOGGER.warn(
-          "AOF file operation postponed until disk space is freed: {}", e.getMessage());
+      LOG.warn("AOF file operation postponed until disk space is freed: {}", e.getMessage());
     }
   }
 

@@ -27,7 +27,8 @@ public final class LogCut implements AutoCloseable {
 
   private static final String TEMPORARY = LogFiles.TEMPORARY_PREFIX + "rollback.aof";
 
-  private final SegmentedLog log;
+  private final Catalog log;
+  private final SegmentCompression compression;
   private final SegmentStore store;
   private final SegmentName segment;
   private final LogRollback.Step step;
@@ -40,8 +41,10 @@ public final class LogCut implements AutoCloseable {
    *
    * @param fork the new end of the AOF; a command or transaction boundary
    */
-  public LogCut(SegmentedLog log, DivergencePoint fork) throws IOException {
+  public LogCut(Catalog log, SegmentCompression compression, DivergencePoint fork)
+      throws IOException {
     this.log = log;
+    this.compression = compression;
     this.store = log.store();
     Segment last = log.requireSegmentAt(fork.offset());
     long end = log.writtenOffset();
@@ -68,7 +71,7 @@ public final class LogCut implements AutoCloseable {
             .filter(offset -> offset <= step.fork().offset())
             .max()
             .orElse(0);
-    log.compression().expandFrom(base, FREE_BYTES_MIN);
+    compression.expandFrom(base, FREE_BYTES_MIN);
     store.delete(TEMPORARY);
     if (!isWholeSegment()) {
       try (SegmentFile source = store.openToRead(segment.fileName());
@@ -101,8 +104,8 @@ public final class LogCut implements AutoCloseable {
           before,
           log.baseFiles(),
           log.startsEmpty(),
-          log.retention().beganAt(),
-          log.retention().fetchedUpTo(),
+          log.beganAt(),
+          log.fetchedUpTo(),
           step.fork(),
           shorter,
           now,
@@ -134,7 +137,7 @@ public final class LogCut implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    log.compression().release();
+    compression.release();
     if (!used) {
       store.delete(TEMPORARY);
     }

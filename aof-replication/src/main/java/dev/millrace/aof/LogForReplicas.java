@@ -34,7 +34,7 @@ public final class LogForReplicas {
       ReplicationHistory history)
       throws IOException {
     SegmentStore store = new FileSegmentStore(directory);
-    return LogStart.forReplicas(
+    return start(
         options,
         store,
         ChronicleLedger.in(options.environment(), store),
@@ -46,7 +46,7 @@ public final class LogForReplicas {
 
   /**
    * Creates the AOF in memory, for a server without a writable directory. It retains only the data
-   * that replicas currently need; see {@link Retention}.
+   * that replicas currently need.
    */
   public static SegmentedLog startInMemory(
       LogOptions options,
@@ -57,7 +57,19 @@ public final class LogForReplicas {
       throws IOException {
     SegmentStore store = new MemoryFileStore();
     Ledger ledger = new NoLedger();
-    return LogStart.forReplicas(
-        options, store, fresh -> ledger, scanner, clockMillis, offset, history);
+    return start(options, store, fresh -> ledger, scanner, clockMillis, offset, history);
+  }
+
+  static SegmentedLog start(
+      LogOptions options,
+      SegmentStore store,
+      Ledger.Source ledgers,
+      StreamScanner scanner,
+      LongSupplier clockMillis,
+      long offset,
+      ReplicationHistory history)
+      throws IOException {
+    return new SegmentedLog(
+        LogStart.forReplicas(options, store, ledgers, clockMillis, offset, history), scanner);
   }
 }

@@ -20,7 +20,6 @@ import dev.millrace.aof.ledger.Ledger;
 import dev.millrace.aof.ledger.LedgerFiles;
 import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.aof.ledger.LedgerState;
-import dev.millrace.aof.retention.Claim;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import java.io.IOException;
@@ -31,6 +30,8 @@ import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Recovers an AOF directory at startup and reports the repairs. Never drops data silently.
@@ -46,6 +47,15 @@ import org.jspecify.annotations.Nullable;
  * comparison waits for the ledger. Owned by: the thread that starts the server.
  */
 final class LogRecovery {
+  private static final Logger LOG = LoggerFactory.getLogger(LogRecovery.class);
+
+  /** The rest of the start. If it fails, the ledger is closed. */
+  @FunctionalInterface
+  public interface Opening<T> {
+    /** Also receives the first offset whose replication ID is known. */
+    T finish(Catalog catalog, long idsBeganAt) throws IOException;
+  }
+
   private final LogOptions options;
   private final RecoveryOptions terms;
   private final SegmentStore store;
@@ -86,23 +96,16 @@ final class LogRecovery {
     this.ledger = ledgers.open(false);
   }
 
-  SegmentedLog open() throws IOException {
+  <T> T open(Opening<T> opening) throws IOException {
     boolean opened = false;
     try {
       RecoveredLog found = recover();
       for (String line : report) {
-        SegmentedLog.LOGGER.warn("{}: {}", store.directory(), line);
+        LOG.warn("{}: {}", store.directory(), line);
       }
-      SegmentedLog log = new SegmentedLog(options, store, ledger, scanner, clockMillis, found);
-      late.add(log::recordPageCache);
-      log.retention().idsBeganAt(state.idsBeganAt());
-      log.retention().baseClaims().restore();
-      log.checks().readDoubts();
-      // Delete old segments now only if disk space is low. We do not know yet which segments the
-      // replicas need, so pretend that a replica needs all of them.
-      log.retention().claim(List.of(Claim.connectedAt(0)));
-      log.retire();
-      log.retention().claim(List.of());
+      Catalog catalog = new Catalog(options, store, ledger, clockMillis, found);
+      late.add(catalog::recordPageCache);
+      T log = opening.finish(catalog, state.idsBeganAt());
       opened = true;
       return log;
     } finally {

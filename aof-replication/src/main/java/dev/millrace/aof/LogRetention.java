@@ -5,7 +5,9 @@ import dev.millrace.aof.retention.Claim;
 import dev.millrace.aof.retention.Headroom;
 import dev.millrace.aof.retention.RetentionLimit;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,16 +17,64 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: any.
  */
 public final class LogRetention {
-  private final SegmentedLog log;
-  private final HeldSegments segments;
-  private final HeldBases bases;
+  private final Catalog log;
+  private final Retirement retirement;
   private volatile SpareFiles spareFiles = SpareFiles.NONE;
   private volatile long idsBeganAt;
+  private volatile long roomBytes = Long.MAX_VALUE;
+  // The offset at which the stream would have used up roomBytes.
+  private volatile long fullOffset = Long.MAX_VALUE;
 
-  LogRetention(SegmentedLog log, HeldSegments segments, HeldBases bases) {
+  LogRetention(Catalog log) {
     this.log = log;
-    this.segments = segments;
-    this.bases = bases;
+    this.retirement = log.isInMemory() ? new MemoryRetirement(log) : new DiskRetirement(log);
+  }
+
+  /** Takes up an AOF that a start has found. Does I/O. */
+  void resume(long firstKnownOffset) throws IOException {
+    idsBeganAt = firstKnownOffset;
+    baseClaims().restore();
+    // Delete old segments now only if disk space is low. We do not know yet which segments the
+    // replicas need, so pretend that a replica needs all of them.
+    claim(List.of(Claim.connectedAt(0)));
+    retire();
+    claim(List.of());
+  }
+
+  /** Applies retention, and returns once the files are deleted. Not for a thread of the journal. */
+  void retire() throws IOException {
+    newPass().complete();
+  }
+
+  RetentionPass newPass() {
+    return new RetentionPass(log, this, retirement, 0);
+  }
+
+  /** Installs a base, and deletes the files that it has made unnecessary. */
+  void adopt(FinishedBase base) throws IOException {
+    boolean isOpen =
+        log.edit(edit -> {
+          edit.adoptBase(base);
+          retirement.retireSurplusBases(edit);
+        });
+    if (!isOpen) {
+      throw new IOException("the AOF is closed");
+    }
+    retire();
+  }
+
+  /** The limit for which retention would delete a segment before the first one, or null. */
+  @Nullable RetentionLimit limitAgainst(Segment older, long freeBytes) {
+    Segment[] all =
+        Stream.concat(Stream.of(older), Arrays.stream(log.segments())).toArray(Segment[]::new);
+    Retention.Reason reason = retirement.reason(all, log.writtenOffset(), freeBytes);
+    return reason == null ? null : reason.limit();
+  }
+
+  /** Records {@link #roomBytes}, with the written offset at which the free space was read. */
+  void roomMeasured(long bytes, long offset) {
+    roomBytes = bytes;
+    fullOffset = offset + bytes;
   }
 
   /**
@@ -32,7 +82,7 @@ public final class LogRetention {
    * The value is updated at each retention check.
    */
   public long roomBytes() {
-    return segments.roomBytes();
+    return roomBytes;
   }
 
   /**
@@ -40,12 +90,15 @@ public final class LogRetention {
    * does not fit.
    */
   public long roomBytesAt(long end) {
-    return segments.fullOffset() - end;
+    return fullOffset - end;
   }
 
   /** Approximately how many bytes on disk retention keeps, given the size and disk space limits. */
   public long retentionBytes() {
-    return segments.retentionBytes(log.writtenOffset(), log.options());
+    List<BaseInfo> all = log.bases();
+    return Math.min(
+        Retention.sizeLimit(all, log.options()),
+        Retention.volumeLimit(all, log.writtenOffset(), roomBytes));
   }
 
   /**
@@ -53,24 +106,32 @@ public final class LogRetention {
    * compresses as well as what is on disk now.
    */
   public long streamBytes() {
-    return segments.streamBytes(log.writtenOffset(), log.options());
+    long written = log.writtenOffset();
+    List<BaseInfo> all = log.bases();
+    long storable =
+        Math.min(
+            Retention.segmentsLimit(all, log.options()),
+            Retention.volumeLimit(all, written, roomBytes));
+    long first = firstOffset();
+    long stored = log.index().storedBytes(first, written);
+    return stored == 0 ? storable : (long) ((double) storable * (written - first) / stored);
   }
 
   /** The start of the oldest segment, even if that is corrupt. Takes constant time. */
   public long firstOffset() {
-    return segments.all()[0].start();
+    return log.segments()[0].start();
   }
 
   /** The size of {@code aof-retention-size auto}, whether or not that is in force. */
   public long autoBytes() {
-    return Retention.autoSize(bases.all(), log.options());
+    return Retention.autoSize(log.bases(), log.options());
   }
 
   /**
    * How far two bases may be apart at this write rate, without shortening the restorable period.
    */
   public long baseIntervalBytesMax(long bytesPerSecond) {
-    return RestoreBases.intervalBytesMax(bases.all(), log.options(), bytesPerSecond);
+    return RestoreBases.intervalBytesMax(log.bases(), log.options(), bytesPerSecond);
   }
 
   /**
@@ -86,20 +147,18 @@ public final class LogRetention {
   }
 
   /**
-   * The offset at which this AOF was created, for example by a full sync, or to which a {@link
-   * SegmentImport} has extended it. No limit is to blame for the lack of earlier offsets.
+   * The offset at which this AOF was created, for example by a full sync, or to which fetched
+   * segments have extended it. No limit is to blame for the lack of earlier offsets.
    */
   public long beganAt() {
-    return bases.beganAt();
-  }
-
-  long fetchedUpTo() {
-    return bases.fetchedUpTo();
+    return log.beganAt();
   }
 
   /** The retention limit that caused the last segment deletion; initially the size limit. */
   public RetentionLimit lastLimit() {
-    return segments.lastLimit();
+    return Arrays.stream(log.segments()).anyMatch(Segment::isBad)
+        ? RetentionLimit.BAD_SEGMENT
+        : retirement.lastLimit;
   }
 
   /**
@@ -109,7 +168,7 @@ public final class LogRetention {
    * @return null if the offset is not on disk
    */
   public @Nullable Headroom headroom(long offset, long end) {
-    return segments.headroom(offset, end, log.options());
+    return retirement.headroom(offset, end, roomBytes);
   }
 
   /**
@@ -117,7 +176,7 @@ public final class LogRetention {
    * The {@link Claim} gives the replica's offset.
    */
   public @Nullable Headroom headroom(Claim claim, long end) {
-    return segments.headroom(claim, end, log.options());
+    return retirement.headroom(claim, end, roomBytes);
   }
 
   /**
@@ -127,12 +186,12 @@ public final class LogRetention {
    * @param offset {@link Long#MAX_VALUE} when no reader needs the AOF any more
    */
   public void keepFor(long offset) {
-    segments.keepFor(offset);
+    retirement.followedFrom = offset;
   }
 
   /** Replaces the list of replica offsets. Segments that those replicas need are kept. */
   public void claim(List<Claim> claims) {
-    segments.claim(claims);
+    retirement.claims = claims;
   }
 
   /**
@@ -142,12 +201,12 @@ public final class LogRetention {
    * @param offset {@link Long#MAX_VALUE} if there is none
    */
   public void absentFrom(long offset) {
-    segments.absentFrom(offset);
+    retirement.absentFrom = offset;
   }
 
   /** The reservations that keep base snapshots on disk while replicas receive them. */
   public BaseClaims baseClaims() {
-    return bases.claims();
+    return retirement.baseClaims;
   }
 
   /** Sets the files that are deleted for space once no optional history is left. */
@@ -167,7 +226,7 @@ public final class LogRetention {
    */
   public boolean makeRoom(long bytes) throws IOException {
     if (freeBytes() < bytes && !log.isInMemory()) {
-      RetentionPass pass = log.newRetentionPass(bytes);
+      RetentionPass pass = new RetentionPass(log, this, retirement, bytes);
       pass.complete();
       // Count the deleted bytes, because some file systems report freed space with a delay.
       long missing = bytes - pass.roomBytes();
@@ -180,6 +239,6 @@ public final class LogRetention {
   }
 
   long deleteSpareFile() {
-    return log.isInMemory() ? 0 : spareFiles.deleteOne(log.directory());
+    return log.isInMemory() ? 0 : spareFiles.deleteOne(log.store().directory());
   }
 }

@@ -7,7 +7,6 @@ import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
-import dev.millrace.aof.format.StreamScanner;
 import dev.millrace.aof.integrity.SuspectCommands;
 import dev.millrace.aof.ledger.Ledger;
 import dev.millrace.aof.ledger.LedgerRecord;
@@ -70,11 +69,10 @@ final class LogStart {
     }
   }
 
-  static SegmentedLog forReplicas(
+  static Catalog forReplicas(
       LogOptions options,
       SegmentStore store,
       Ledger.Source ledgers,
-      StreamScanner scanner,
       LongSupplier clockMillis,
       long offset,
       ReplicationHistory history)
@@ -109,24 +107,23 @@ final class LogStart {
             new CRC32C(),
             recovery,
             new LateSteps());
-    SegmentedLog log = new SegmentedLog(options, store, ledger, scanner, clockMillis, created);
+    Catalog log = new Catalog(options, store, ledger, clockMillis, created);
     log.recordPageCache();
     return log;
   }
 
   static RecoveredLog replaceAll(
-      LogOptions options,
-      SegmentStore store,
-      Ledger ledger,
-      LongSupplier clockMillis,
-      BaseDraft draft,
-      ReplicationHistory history)
+      Catalog log, FinishedBase draft, boolean isRenewal, ReplicationHistory history)
       throws IOException {
+    LogOptions options = log.options();
+    SegmentStore store = log.store();
+    Ledger ledger = log.ledger();
+    LongSupplier clockMillis = log::nowMillis;
     Replacement replacement = Replacement.of(draft.offset(), history.id());
     store.rename(draft.temporaryName(), replacement.file());
     store.syncDirectory();
     BaseInfo base = finish(options, store, ledger, clockMillis.getAsLong(), replacement, history);
-    if (!draft.isRenewal()) {
+    if (!isRenewal) {
       SuspectCommands.removeFrom(store, 0);
     }
     SegmentName first = new SegmentName(draft.offset());

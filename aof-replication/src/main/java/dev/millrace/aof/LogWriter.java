@@ -5,6 +5,7 @@ import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.integrity.Checksums;
 import dev.millrace.aof.ledger.LedgerRecord;
+import dev.millrace.backlog.ReplicationHistory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
@@ -18,11 +19,10 @@ import java.util.zip.CRC32C;
  *
  * <p>Owned by: journal thread.
  */
-public final class LogWriter {
-  /** The number of bytes after which a checkpoint is due. */
-  public static final long CHECKPOINT_BYTES = 4L << 20;
+final class LogWriter implements Tail.Writer {
 
-  private final SegmentedLog log;
+  private final Catalog log;
+  private final Tail tail;
   private final SegmentStore store;
   private final LogSyncer syncer;
   private final CRC32C checkpointCrc = new CRC32C();
@@ -43,18 +43,30 @@ public final class LogWriter {
    * @param rewriteSource the in-memory copy of the stream, from which bytes are written again after
    *     a failed fsync
    */
-  LogWriter(SegmentedLog log, Segment open, int wholeCrc, LogSyncer.RewriteSource rewriteSource)
+  private LogWriter(Catalog log, Tail tail, int wholeCrc, LogSyncer.RewriteSource rewriteSource)
       throws IOException {
     this.log = log;
     this.store = log.store();
-    this.open = open;
+    this.tail = tail;
+    this.open = log.openSegment();
     this.wholeCrc = wholeCrc;
     this.written = log.writtenOffset();
     this.checkpointed = written;
     this.barrierMisread = log.stockBarrier().misread();
     this.file = store.open(open.name().fileName());
     this.syncer =
-        new LogSyncer(log, new LogSyncer.OpenFile(open, file), rewriteSource, this::stableWritten);
+        new LogSyncer(
+            log, tail, new LogSyncer.OpenFile(open, file), rewriteSource, this::stableWritten);
+  }
+
+  static LogWriter open(Catalog log, LogSyncer.RewriteSource rewriteSource) throws IOException {
+    return log.beginAppending((tail, crc) -> new LogWriter(log, tail, crc, rewriteSource));
+  }
+
+  /** Records a change of replication ID at {@code offset}. */
+  void changeHistory(long offset, ReplicationHistory history, JournalHealth health)
+      throws IOException {
+    tail.changeHistory(offset, history, health::runWithRetry);
   }
 
   /** The syncer that makes this writer's output durable. */
@@ -76,7 +88,7 @@ public final class LogWriter {
    * StockBarrier}) makes Redis refuse to start. Call before each write.
    */
   void raiseBarrier() throws IOException {
-    log.finishStart();
+    tail.finishStart();
     if (barrierSegment != open.start() || isBarrierStale()) {
       long misread = log.stockBarrier().misread();
       log.stockBarrier().raiseFor(open.start());
@@ -98,8 +110,8 @@ public final class LogWriter {
     return written;
   }
 
-  /** The checksum of the whole open segment. */
-  int writtenCrc() {
+  @Override
+  public int writtenCrc() {
     return Checksums.combine(wholeCrc, (int) checkpointCrc.getValue(), written - checkpointed);
   }
 
@@ -119,7 +131,7 @@ public final class LogWriter {
     // bytes.
     checkpointCrc.update(bytes.position(first));
     written += end - first;
-    log.publishWritten(written);
+    tail.publishWritten(written);
   }
 
   long bytesSinceCheckpoint() {
@@ -162,7 +174,7 @@ public final class LogWriter {
     SegmentFile nextFile = store.exists(name) ? store.open(name) : store.create(name);
     checkpoint(selectedDb);
     open.seal(written, wholeCrc, log.nowMillis(), log.environment().monotonicMillis());
-    log.addSegment(next);
+    tail.addSegment(next);
     syncer.rolled(wholeCrc, new LogSyncer.OpenFile(next, nextFile));
     file = nextFile;
     open = next;

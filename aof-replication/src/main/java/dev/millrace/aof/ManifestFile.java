@@ -8,6 +8,8 @@ import dev.millrace.aof.format.SegmentName;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Holds the current manifest of an open AOF. All manifest updates go through this class. The file
@@ -17,9 +19,11 @@ import java.util.Objects;
  * deferred write must not overwrite a newer manifest. Every update therefore completes the deferred
  * write first.
  *
- * <p>Owned by: the holder of {@link SegmentedLog}'s lock; {@link #isListed} is thread-safe.
+ * <p>Owned by: the holder of the {@link Catalog}'s lock; {@link #isListed} is thread-safe.
  */
 final class ManifestFile {
+  private static final Logger LOG = LoggerFactory.getLogger(ManifestFile.class);
+
   private final SegmentStore store;
   private final String logName;
   private final StockBarrier barrier;
@@ -120,7 +124,7 @@ final class ManifestFile {
   void restore() throws IOException {
     if (listed && late.isFinished() && !isIntact(onDisk())) {
       write(manifest);
-      SegmentedLog.LOGGER.warn(
+      LOG.warn(
           "AOF manifest {} was missing or changed, and has been rewritten.",
           store.directory().resolve(Manifest.fileName(logName)));
     }

@@ -63,8 +63,8 @@ public final class PartialBase implements WritableByteChannel {
   private @Nullable SegmentFile file;
   private long position;
 
-  // The AOF whose directory holds the file, if any.
-  private @Nullable SegmentedLog log;
+  // That of the AOF whose directory holds the file, if any.
+  private @Nullable LogRetention retention;
   // Differs from the identity in the name once a provisional one has been completed.
   private BaseIdentity whole;
   private @Nullable IOException writeFailure;
@@ -78,9 +78,9 @@ public final class PartialBase implements WritableByteChannel {
   }
 
   /** Creates an empty partial base in the directory of an AOF. */
-  public static PartialBase createIn(SegmentedLog log, BaseIdentity base) throws IOException {
-    PartialBase partial = createIn(log.store(), base);
-    partial.log = log;
+  public static PartialBase createIn(BaseDrafts drafts, BaseIdentity base) throws IOException {
+    PartialBase partial = createIn(drafts.catalog().store(), base);
+    partial.retention = drafts.retention();
     return partial;
   }
 
@@ -112,10 +112,10 @@ public final class PartialBase implements WritableByteChannel {
    * Opens the partial base that an earlier process left in the AOF directory; null if there is
    * none.
    */
-  public static @Nullable PartialBase findIn(SegmentedLog log) throws IOException {
-    PartialBase partial = findIn(log.store());
+  public static @Nullable PartialBase findIn(BaseDrafts drafts) throws IOException {
+    PartialBase partial = findIn(drafts.catalog().store());
     if (partial != null) {
-      partial.log = log;
+      partial.retention = drafts.retention();
     }
     return partial;
   }
@@ -171,7 +171,7 @@ public final class PartialBase implements WritableByteChannel {
   public int write(ByteBuffer bytes) throws IOException {
     int count = bytes.remaining();
     try {
-      BaseDraft.requireSpace(store, log, "the master's base", position, count);
+      BaseDraft.requireSpace(store, retention, "the master's base", position, count);
       while (bytes.hasRemaining()) {
         appendUpToFsync(bytes);
       }
@@ -249,9 +249,9 @@ public final class PartialBase implements WritableByteChannel {
   }
 
   /** Turns the verified file into a {@link BaseDraft}. The file must be in this AOF's directory. */
-  public BaseDraft toRestartBase(SegmentedLog log) throws IOException {
+  public BaseDraft toRestartBase(BaseDrafts drafts) throws IOException {
     requireComplete();
-    BaseDraft draft = new BaseDraft(log, whole, openFile());
+    BaseDraft draft = new BaseDraft(drafts, whole, openFile());
     file = null;
     return draft;
   }

@@ -25,9 +25,9 @@ final class RetentionPass {
     DONE
   }
 
-  private final SegmentedLog log;
-  private final HeldSegments segments;
-  private final PendingDeletions deletions;
+  private final Catalog log;
+  private final LogRetention retention;
+  private final Retirement retirement;
   private final long addedBytesAtStart;
   private State state = State.NEW;
 
@@ -38,24 +38,19 @@ final class RetentionPass {
   private long roomBytes;
 
   /** The pass frees {@code wantedBytes} if it can, or more if an unfinished base needs more. */
-  RetentionPass(
-      SegmentedLog log, HeldSegments segments, PendingDeletions deletions, long wantedBytes) {
+  RetentionPass(Catalog log, LogRetention retention, Retirement retirement, long wantedBytes) {
     this.log = log;
-    this.segments = segments;
-    this.deletions = deletions;
+    this.retention = retention;
+    this.retirement = retirement;
     this.reservedBytes = wantedBytes;
-    this.addedBytesAtStart = deletions.addedBytes();
+    this.addedBytesAtStart = log.retiredBytes();
   }
 
   /** Deletes the next file. Returns false if there was none, or if the AOF is closed. */
   boolean advance() throws IOException {
-    deletions.runExclusively(() -> {
-      if (log.runLocked(this::choose)) {
-        deletions.finish();
-      } else {
-        state = State.DONE;
-      }
-    });
+    if (!log.editAndDelete(this::choose)) {
+      state = State.DONE;
+    }
     return state == State.RUNNING;
   }
 
@@ -68,7 +63,7 @@ final class RetentionPass {
 
   /** Whether this pass or another one has deleted a file since this one was created. */
   boolean hasFreedSpace() {
-    return deletions.addedBytes() > addedBytesAtStart;
+    return log.retiredBytes() > addedBytesAtStart;
   }
 
   /** {@link LogRetention#roomBytes} by this pass's own figure for the free space. */
@@ -76,7 +71,7 @@ final class RetentionPass {
     return roomBytes;
   }
 
-  private void choose() throws IOException {
+  private void choose(Edit edit) throws IOException {
     if (state == State.NEW) {
       measuredAtOffset = log.writtenOffset();
       // Cap the value, so that the sum cannot overflow.
@@ -84,15 +79,14 @@ final class RetentionPass {
       if (log.store().freeInodes() < INODES_MIN) {
         usableBytes = 0;
       }
-      baselineBytes = usableBytes - deletions.deletedBytes();
-      reservedBytes = Math.max(reservedBytes, log.drafts().reservedBytes());
-      segments.retireUselessBases(log.writtenOffset(), log.options());
+      baselineBytes = usableBytes - log.deletedBytes();
+      reservedBytes = Math.max(reservedBytes, log.reservation().reservedBytes());
+      retirement.retireUselessBases(edit);
     }
-    long freeBytes = baselineBytes + deletions.addedBytes();
-    boolean hasChosen =
-        segments.retireNext(log.writtenOffset(), log.options(), freeBytes, reservedBytes);
-    roomBytes = segments.roomBytes();
-    segments.roomMeasuredAt(measuredAtOffset);
+    long freeBytes = baselineBytes + log.retiredBytes();
+    roomBytes = freeBytes + Retention.bytesForReplicas(log.segments(), log.bases());
+    retention.roomMeasured(roomBytes, measuredAtOffset);
+    boolean hasChosen = retirement.retireNext(edit, freeBytes < reservedBytes ? 0 : freeBytes);
     state = hasChosen ? State.RUNNING : State.DONE;
   }
 }

@@ -23,7 +23,7 @@ public final class Scrub {
   private static final long OPEN_BYTES_PER_MILLI = 1000;
   private static final long OPEN_PERIOD_MILLIS_MIN = 5000;
 
-  private final SegmentedLog log;
+  private final Catalog log;
   private final FileChecks checks;
   private int nextStamp;
   private @Nullable Verification inProgress;
@@ -32,16 +32,16 @@ public final class Scrub {
   private long openVerifiedMillis;
   private long openVerifiedEnd;
 
-  /** Creates a scrubber for the files of {@code log}. */
-  public Scrub(SegmentedLog log) {
-    this.log = log;
-    this.checks = log.checks();
+  /** Creates a scrubber for the files of an AOF. */
+  public Scrub(FileChecks checks) {
+    this.log = checks.catalog();
+    this.checks = checks;
     this.openVerifiedMillis = log.environment().monotonicMillis();
   }
 
   /** Whether this scrubber belongs to the given AOF. */
-  public boolean belongsTo(SegmentedLog other) {
-    return log == other;
+  public boolean belongsTo(FileChecks other) {
+    return checks == other;
   }
 
   /**

@@ -105,8 +105,8 @@ final class Segment extends CheckedFile {
   }
 
   /**
-   * Whether a {@link SegmentSource} is reading the segment. If so, the segment must not be
-   * compressed, because the reader may be about to open the uncompressed file.
+   * Whether anyone is reading the segment. If so, the segment must not be compressed, because the
+   * reader may be about to open the uncompressed file.
    */
   boolean hasReaders() {
     return readers.get() > 0;

@@ -24,18 +24,18 @@ public final class SegmentCompression {
    */
   private static final long SEGMENT_BYTES_MAX = 1L << 30;
 
-  private final SegmentedLog log;
+  private final Catalog log;
   private final SegmentStore store;
-  private final HeldSegments segments;
+  private final FileChecks checks;
 
   // Segments from this offset on must not be compressed, because a pending rollback needs them. The
   // rollback thread sets this field.
   private volatile long plainFrom = Long.MAX_VALUE;
 
-  SegmentCompression(SegmentedLog log, HeldSegments segments) {
+  SegmentCompression(Catalog log, FileChecks checks) {
     this.log = log;
     this.store = log.store();
-    this.segments = segments;
+    this.checks = checks;
   }
 
   /** Whether a segment is waiting to be compressed. */
@@ -54,7 +54,7 @@ public final class SegmentCompression {
    */
   public boolean compressNext(LongPredicate throttle) throws IOException {
     Segment segment = next();
-    return segment != null && new CompressionJob(log, segments, segment, throttle).run();
+    return segment != null && new CompressionJob(log, checks, this, segment, throttle).run();
   }
 
   /**
@@ -62,7 +62,7 @@ public final class SegmentCompression {
    * compression falls behind, because retention deletes those segments first.
    */
   private @Nullable Segment next() {
-    for (Segment segment : Arrays.asList(segments.all()).reversed()) {
+    for (Segment segment : Arrays.asList(log.segments()).reversed()) {
       if (mayCompress(segment)) {
         return segment;
       }
@@ -90,9 +90,9 @@ public final class SegmentCompression {
    */
   void expandFrom(long offset, long spareBytes) throws IOException {
     List<Segment> compressed = new ArrayList<>();
-    log.runLocked(() -> {
+    log.edit(_ -> {
       plainFrom = offset;
-      Arrays.stream(segments.all())
+      Arrays.stream(log.segments())
           .filter(each -> each.start() >= offset && each.form() == Segment.Form.COMPRESSED)
           .forEach(compressed::add);
     });
@@ -109,8 +109,8 @@ public final class SegmentCompression {
     }
     for (Segment segment : compressed) {
       SegmentFiles.expand(store, segment.name(), Long.MAX_VALUE);
-      log.runLocked(() -> {
-        segments.exchange(segment, segment.expanded());
+      log.edit(edit -> {
+        edit.expand(segment);
         store.delete(segment.fileName());
       });
     }

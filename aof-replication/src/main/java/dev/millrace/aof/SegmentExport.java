@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 public final class SegmentExport implements FileExport {
   private static final long STEP_BYTES = 4 << 20;
 
-  private final SegmentedLog log;
+  private final Catalog log;
+  private final FileChecks checks;
   private final Pin pin;
   private final Segment segment;
   private final SegmentOffer offer;
@@ -28,16 +29,17 @@ public final class SegmentExport implements FileExport {
   private long summedBytes;
   private int crc32c;
 
-  private SegmentExport(SegmentedLog log, Pin pin, Segment segment, long end) {
+  private SegmentExport(Catalog log, FileChecks checks, Pin pin, Segment segment, long end) {
     this.log = log;
+    this.checks = checks;
     this.pin = pin;
     this.segment = segment;
     this.offer = offerOf(log, segment, end);
-    this.check = new SendCheck(log.checks(), segment, SendCheck.Scope.ALL_FILES);
+    this.check = new SendCheck(checks, segment, SendCheck.Scope.ALL_FILES);
   }
 
   /** The segment that leads up to {@code end}; null if the AOF cannot serve it. */
-  public static @Nullable SegmentOffer offerBefore(SegmentedLog log, long end) {
+  public static @Nullable SegmentOffer offerBefore(Catalog log, long end) {
     Segment segment = log.segmentAt(end - 1);
     return segment == null || segment.start() < log.held().start() || end > log.writtenOffset()
         ? null
@@ -45,21 +47,21 @@ public final class SegmentExport implements FileExport {
   }
 
   /** Pins what {@link #offerBefore} describes; null if there is nothing. */
-  public static @Nullable SegmentExport open(SegmentedLog log, long end) {
+  public static @Nullable SegmentExport open(Catalog log, FileChecks checks, long end) {
     SegmentOffer offer = offerBefore(log, end);
     Pin pin = offer == null ? null : log.pinForReader(offer.start());
     if (pin == null) {
       return null;
     }
-    Segment segment = log.heldSegments().addReader(pin.offset());
+    Segment segment = log.addReader(pin.offset());
     if (segment == null) {
       pin.close();
       return null;
     }
-    return new SegmentExport(log, pin, segment, end);
+    return new SegmentExport(log, checks, pin, segment, end);
   }
 
-  private static SegmentOffer offerOf(SegmentedLog log, Segment segment, long end) {
+  private static SegmentOffer offerOf(Catalog log, Segment segment, long end) {
     long ageMillis =
         segment.isSealed() ? segment.ageMillis(log.environment().monotonicMillis()) : 0;
     long storedBytes = endsAt(segment, end) ? segment.storedBytes() : end - segment.start();
@@ -117,7 +119,7 @@ public final class SegmentExport implements FileExport {
     Segment older = log.segmentAt(offer.start() - 1);
     return older == null || older.isBad()
         ? 0
-        : new SendCheck(log.checks(), older, SendCheck.Scope.COMPLETE_FILES).step();
+        : new SendCheck(checks, older, SendCheck.Scope.COMPLETE_FILES).step();
   }
 
   @Override

@@ -1,7 +1,7 @@
 package dev.millrace.aof;
 
 import dev.millrace.aof.directory.CompressedSegment;
-import dev.millrace.aof.directory.LogFiles;
+import dev.millrace.aof.directory.TemporaryNames;
 import dev.millrace.aof.files.DiskStep;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: one thread, never the executor, which may only create it. An AOF has one at a time.
  */
 public final class SegmentImport implements AutoCloseable {
-  static final String TEMPORARY = LogFiles.TEMPORARY_PREFIX + "fetching.aof";
+  private static final String TEMPORARY = TemporaryNames.FETCHING;
 
   private static final long STEP_BYTES = 4 << 20;
 
@@ -43,9 +43,9 @@ public final class SegmentImport implements AutoCloseable {
     ByteBuffer next(long bytesMax) throws IOException;
   }
 
-  private final SegmentedLog log;
+  private final Catalog log;
   private final SegmentStore store;
-  private final HeldSegments segments;
+  private final LogRetention retention;
   private final long generation;
   private final DiskStep proceed;
 
@@ -54,22 +54,22 @@ public final class SegmentImport implements AutoCloseable {
    *
    * @param proceed called between steps; throws to cancel the import
    */
-  public SegmentImport(SegmentedLog log, DiskStep proceed) {
+  public SegmentImport(Catalog log, LogRetention retention, DiskStep proceed) {
     this.log = log;
     this.store = log.store();
-    this.segments = log.heldSegments();
-    this.generation = segments.generation();
+    this.retention = retention;
+    this.generation = log.generation();
     this.proceed = proceed;
   }
 
   /** The offset at which the next segment must end. */
   public long end() {
-    return log.retention().firstOffset();
+    return retention.firstOffset();
   }
 
   /** Whether no full sync or rollback has replaced the AOF since this import was created. */
   public boolean isOfCurrentLog() {
-    return segments.generation() == generation && !log.isClosed();
+    return log.generation() == generation && !log.isClosed();
   }
 
   /** The limit for which retention would delete the segment again; null if it would keep it. */
@@ -81,14 +81,13 @@ public final class SegmentImport implements AutoCloseable {
       return RetentionLimit.VOLUME;
     }
     long freeBytes = store.usableBytes() - offer.storedBytes();
-    return segments.limitAgainst(
-        segmentOf(offer, 0), log.writtenOffset(), log.options(), freeBytes);
+    return retention.limitAgainst(segmentOf(offer, 0), freeBytes);
   }
 
   /** The free space, less that of the next base, for which a fetch must always leave room. */
   private long spareBytes() throws IOException {
     long baseBytes = log.bases().stream().limit(1).mapToLong(BaseInfo::bytes).sum();
-    return store.usableBytes() - Math.max(baseBytes, log.drafts().reservedBytes());
+    return store.usableBytes() - Math.max(baseBytes, log.reservation().reservedBytes());
   }
 
   /**
@@ -102,7 +101,7 @@ public final class SegmentImport implements AutoCloseable {
     Segment segment = segmentOf(offer, crc32c);
     runLocked(
         offer,
-        () -> {
+        _ -> {
           store.delete(TEMPORARY);
           store.create(TEMPORARY).close();
         });
@@ -114,7 +113,7 @@ public final class SegmentImport implements AutoCloseable {
     }
     runLocked(
         offer,
-        () ->
+        _ ->
             log.ledger()
                 .append(
                     new LedgerRecord.Sealed(
@@ -123,7 +122,7 @@ public final class SegmentImport implements AutoCloseable {
     log.ledger().syncUnlessDiskFull();
     return () -> {
       // Retention may have yet to delete an earlier file of the same name.
-      log.afterDeletions(() -> runLocked(offer, () -> install(segment)));
+      log.afterDeletions(() -> runLocked(offer, edit -> install(edit, segment)));
       store.syncDirectory();
     };
   }
@@ -172,19 +171,19 @@ public final class SegmentImport implements AutoCloseable {
     }
   }
 
-  private void install(Segment segment) throws IOException {
+  private void install(Edit edit, Segment segment) throws IOException {
     store.rename(TEMPORARY, segment.fileName());
-    segments.prepend(segment);
+    edit.prepend(segment);
   }
 
-  private void runLocked(SegmentOffer offer, DiskStep step) throws IOException {
+  private void runLocked(SegmentOffer offer, Edit.Step step) throws IOException {
     boolean isOpen =
-        log.runLocked(() -> {
+        log.edit(edit -> {
           proceed.run();
           if (!isOfCurrentLog() || offer.end() != end()) {
             throw new IOException("the AOF no longer begins at offset " + offer.end());
           }
-          step.run();
+          step.run(edit);
         });
     if (!isOpen) {
       throw new IOException("the AOF is closed");
@@ -194,6 +193,6 @@ public final class SegmentImport implements AutoCloseable {
   /** Deletes a segment that has not arrived whole. */
   @Override
   public void close() throws IOException {
-    log.runLocked(() -> store.delete(TEMPORARY));
+    log.edit(_ -> store.delete(TEMPORARY));
   }
 }

@@ -13,9 +13,8 @@ public final class SegmentReplay {
    * Replays the range {@code [from, to)} of the AOF. The range must begin at the start of a
    * segment.
    */
-  public static void of(SegmentedLog log, long from, long to, ReplayTarget target)
-      throws IOException {
-    for (SegmentInfo segment : log.segments()) {
+  public static void of(Catalog log, long from, long to, ReplayTarget target) throws IOException {
+    for (SegmentInfo segment : log.segmentInfos()) {
       long start = segment.range().start();
       long end = Math.min(segment.range().end(), to);
       if (start >= from && end > start) {

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * executor.
  */
 public final class SegmentSource implements AutoCloseable {
-  private final SegmentedLog log;
-  private final HeldSegments segments;
+  private final Catalog log;
+  private final FileChecks checks;
   private final Pin pin;
   private final SendCheck.Scope scope;
   private long offset;
@@ -41,9 +41,9 @@ public final class SegmentSource implements AutoCloseable {
   private @Nullable SendCheck check;
   private @Nullable SegmentFile file;
 
-  private SegmentSource(SegmentedLog log, HeldSegments segments, Pin pin, SendCheck.Scope scope) {
+  private SegmentSource(Catalog log, FileChecks checks, Pin pin, SendCheck.Scope scope) {
     this.log = log;
-    this.segments = segments;
+    this.checks = checks;
     this.pin = pin;
     this.offset = pin.offset();
     this.scope = scope;
@@ -51,7 +51,7 @@ public final class SegmentSource implements AutoCloseable {
 
   /** Opens a source at the offset. Returns null if the AOF no longer contains that offset. */
   static @Nullable SegmentSource open(
-      SegmentedLog log, HeldSegments segments, long offset, SendCheck.Scope scope) {
+      Catalog log, FileChecks checks, long offset, SendCheck.Scope scope) {
     Pin pin = log.pinForReader(offset);
     if (pin == null) {
       return null;
@@ -60,7 +60,7 @@ public final class SegmentSource implements AutoCloseable {
       pin.close();
       return null;
     }
-    return new SegmentSource(log, segments, pin, scope);
+    return new SegmentSource(log, checks, pin, scope);
   }
 
   /** Replication offset of the next byte. */
@@ -130,7 +130,7 @@ public final class SegmentSource implements AutoCloseable {
 
   /** Marks the segment as corrupt, so that the receiver's next attempt gets a full sync. */
   private IOException markCorrupt(Segment corrupt, CorruptFrameException e) throws IOException {
-    log.checks().markBad(corrupt, e.problem());
+    checks.markBad(corrupt, e.problem());
     return e;
   }
 
@@ -220,7 +220,7 @@ public final class SegmentSource implements AutoCloseable {
 
   private SendCheck enterNextSegment() throws IOException {
     closeFile();
-    Segment next = segments.addReader(offset);
+    Segment next = log.addReader(offset);
     if (next == null) {
       // The segment has been deleted. Call requireHeld() first for a better error message: if a
       // retention limit caused the deletion, its exception names that limit.
@@ -228,7 +228,7 @@ public final class SegmentSource implements AutoCloseable {
       throw new IOException("the AOF no longer contains offset " + offset);
     }
     segment = next;
-    check = new SendCheck(log.checks(), next, scope);
+    check = new SendCheck(checks, next, scope);
     return check;
   }
 

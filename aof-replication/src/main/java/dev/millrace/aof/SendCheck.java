@@ -71,11 +71,10 @@ final class SendCheck {
       if (file.verifiedMillis() != CheckedFile.NEVER) {
         return 0;
       }
-      Verification shared =
-          file.unfinished == null ? checks.newVerification(file) : file.unfinished;
-      file.unfinished = null;
+      Verification begun = file.swapUnfinished(null);
+      Verification shared = begun == null ? checks.newVerification(file) : begun;
       long read = advance(shared);
-      file.unfinished = read > 0 ? shared : null;
+      file.swapUnfinished(read > 0 ? shared : null);
       return read;
     }
   }

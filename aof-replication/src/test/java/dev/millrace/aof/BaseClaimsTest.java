@@ -63,7 +63,7 @@ class BaseClaimsTest {
     assertThat(offsets(fixture.log)).containsExactly(newest, previous, second, first);
 
     fixture.log.retention().baseClaims().set(List.of());
-    fixture.log.retire();
+    fixture.log.retention().retire();
 
     assertThat(offsets(fixture.log)).containsExactly(newest, previous);
     assertThat(fixture.store.list()).noneMatch(name -> name.startsWith("claim-"));
@@ -76,7 +76,7 @@ class BaseClaimsTest {
     rewrite();
 
     fixture.log.configure(OPTIONS.withRetention(stream.end() - claimed, Long.MAX_VALUE));
-    fixture.log.retire();
+    fixture.log.retention().retire();
     assertThat(offsets(fixture.log)).contains(claimed);
     assertThat(fixture.log.held().start()).isEqualTo(claimed);
 
@@ -136,7 +136,7 @@ class BaseClaimsTest {
     long newest = rewrite();
     fixture.store.setCapacity(fixture.store.used() + 3 * BASE_BYTES / 2);
 
-    fixture.log.retire();
+    fixture.log.retention().retire();
 
     assertThat(offsets(fixture.log)).containsExactly(newest, claimed);
   }
@@ -144,7 +144,7 @@ class BaseClaimsTest {
   @Test
   void aClaimShouldBeDurableBeforeTheNextRewrite() throws IOException {
     long claimed = rewriteAndClaim();
-    fixture.log.retire();
+    fixture.log.retention().retire();
 
     for (long seed = 0; seed < 20; seed++) {
       assertThat(BaseClaims.markedIn(fixture.store.afterPowerCut(new SplittableRandom(seed))))

@@ -19,7 +19,7 @@ class BaseDraftTest {
       received.write(ByteBuffer.wrap(new byte[5]));
       fixture.log.drafts().newBase(0, 0).close();
 
-      assertThat(fixture.store.files()).contains(received.temporaryName());
+      assertThat(fixture.store.files()).contains("temp-sync-base-0.rdb");
     }
   }
 
@@ -48,7 +48,7 @@ class BaseDraftTest {
     try (BaseDraft draft = fixture.log.drafts().newBase(0, 0)) {
       fixture.write(TestStream.select(0));
       draft.write(ByteBuffer.allocate(30 << 20));
-      fixture.log.publishDurable(fixture.log.writtenOffset());
+      fixture.writer.sync();
       for (int i = 0; i < 16; i++) {
         draft.write(ByteBuffer.allocate(64 << 10));
       }
@@ -81,7 +81,7 @@ class BaseDraftTest {
 
     assertThatIOException().isThrownBy(draft::adopt);
     draft.close();
-    assertThat(fixture.store.files()).doesNotContain(draft.temporaryName());
+    assertThat(fixture.store.files()).noneMatch(name -> name.startsWith("temp-base-"));
   }
 
   @Test
@@ -108,7 +108,7 @@ class BaseDraftTest {
   void anAofShouldNotBeRecoverableWhileItIsMarkedAsTemporary() throws IOException {
     MemoryStore store = new MemoryStore();
     SegmentedLog log =
-        LogStart.forReplicas(
+        LogForReplicas.start(
             LogFixture.OPTIONS,
             store,
             new MemoryLedger(List.of()).source(),

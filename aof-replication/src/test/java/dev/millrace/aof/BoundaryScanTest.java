@@ -34,7 +34,7 @@ class BoundaryScanTest {
   /** Checks the result of a scan, and returns how many bytes it has read. */
   private long scanTo(long offset) throws IOException {
     long before = fixture.store.bytesRead;
-    assertThat(BoundaryScan.lastBoundary(fixture.log, new RespScanner(), offset))
+    assertThat(fixture.log.lastBoundary(new RespScanner(), offset))
         .as("the boundary before %d", offset)
         .isEqualTo(stream.boundaryBefore(offset));
     return fixture.store.bytesRead - before;
@@ -79,9 +79,9 @@ class BoundaryScanTest {
     long fork = stream.end();
     fixture.write(TestStream.command("SET", "discarded", "v"));
     fixture.writer.finish(0);
-    fixture.log.writerClosed();
+    fixture.log.catalog().endAppending();
     try (LogCut cut =
-        new LogCut(fixture.log, new DivergencePoint(fixture.log.history().id(), fork))) {
+        fixture.log.prepareCut(new DivergencePoint(fixture.log.history().id(), fork))) {
       cut.rollBack();
     }
     byte[] longer = stream.add(TestStream.command("SET", "kept", "v".repeat(100)));

@@ -34,7 +34,7 @@ class ChecksumsTest {
     first.writer.checkpoint(0);
     first.writer.write(ByteBuffer.wrap(bytes, 100, 200));
     first.writer.abandon();
-    first.log.writerClosed();
+    first.log.catalog().endAppending();
 
     DirectWriter second = new DirectWriter(first.log);
     second.write(ByteBuffer.wrap(bytes, 300, 400));

@@ -15,7 +15,7 @@ final class DirectWriter {
   final LogWriter deferred;
 
   DirectWriter(SegmentedLog log) throws IOException {
-    deferred = log.openWriter(offset -> null);
+    deferred = LogWriter.open(log.catalog(), offset -> null);
   }
 
   void write(ByteBuffer bytes) throws IOException {

@@ -44,7 +44,7 @@ class FileChecksTest {
     RetentionTest.adoptBase(fixture, segment(2).range().start());
     fixture.write(stream.next());
     fixture.writer.checkpoint(0);
-    scrub = new Scrub(log);
+    scrub = new Scrub(log.checks());
     scrub.step(Long.MAX_VALUE);
   }
 
@@ -99,7 +99,7 @@ class FileChecksTest {
     content[5] ^= 4;
     disk.put(base, content);
 
-    new Scrub(started).step(Long.MAX_VALUE);
+    new Scrub(started.checks()).step(Long.MAX_VALUE);
 
     assertThat(started.checks().needsRepair()).isTrue();
   }
@@ -147,7 +147,7 @@ class FileChecksTest {
     assertThat(log.checks().needsRepair()).isFalse();
     assertThat(log.openTransfer(end - 1)).isNull();
     assertThat(log.retention().lastLimit()).isEqualTo(RetentionLimit.BAD_SEGMENT);
-    log.retire();
+    log.retention().retire();
     assertThat(segment(0).range().start()).isEqualTo(end);
   }
 
@@ -205,10 +205,11 @@ class FileChecksTest {
   @Test
   void verificationShouldIgnoreFilesDeletedByRetention() throws IOException {
     fixture.millis += TimeUnit.HOURS.toMillis(7);
-    Verification inProgress = new Verification(store, Check.present(log.segmentAt(0), "held"));
+    Verification inProgress =
+        new Verification(store, Check.present(log.catalog().segmentAt(0), "held"));
     inProgress.advance(3);
     log.configure(log.options().withRetention(0, 0));
-    log.retire();
+    log.retention().retire();
 
     inProgress.advance(Long.MAX_VALUE);
     log.checks().recordResult(inProgress);

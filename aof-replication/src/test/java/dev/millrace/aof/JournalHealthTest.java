@@ -13,7 +13,8 @@ class JournalHealthTest {
   private final AtomicInteger attempts = new AtomicInteger();
 
   private void runStepWithMissingFile(int times) throws IOException {
-    new JournalHealth(LogFixture.fresh().log, (_, _) -> {})
+    LogFixture fixture = LogFixture.fresh();
+    new JournalHealth(fixture.catalog(), fixture.log.retention(), (_, _) -> {})
         .runWithRetry(() -> {
           if (attempts.incrementAndGet() <= times) {
             throw new NoSuchFileException("temp_appendonly.aof.manifest");

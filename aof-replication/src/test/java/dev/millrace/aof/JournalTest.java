@@ -61,7 +61,8 @@ class JournalTest {
       ring = newRing();
       Journal started =
           new Journal(
-              log,
+              log.catalog(),
+              log.retention(),
               backlog,
               durable::set,
               (state, why) -> states.add(state),

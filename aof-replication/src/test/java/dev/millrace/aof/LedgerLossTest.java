@@ -119,7 +119,7 @@ class LedgerLossTest {
     writeSegment(writer);
     writeSegment(writer);
     writer.finish(0);
-    log.writerClosed();
+    log.catalog().endAppending();
     log.close();
 
     SegmentedLog again = open();

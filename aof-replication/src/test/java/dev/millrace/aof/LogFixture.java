@@ -70,15 +70,14 @@ final class LogFixture {
   private static SegmentedLog open(
       MemoryStore store, MemoryLedger ledger, LogOptions options, LongSupplier clockMillis)
       throws IOException {
-    return new LogRecovery(
-            options,
-            RecoveryOptions.DEFAULTS,
-            store,
-            ledger.source(),
-            new RespScanner(),
-            clockMillis,
-            new SplittableRandom(SEEDS.incrementAndGet()))
-        .open();
+    return SegmentedLog.open(
+        options,
+        RecoveryOptions.DEFAULTS,
+        store,
+        ledger.source(),
+        new RespScanner(),
+        clockMillis,
+        new SplittableRandom(SEEDS.incrementAndGet()));
   }
 
   /**
@@ -124,8 +123,7 @@ final class LogFixture {
   /** The bytes that the AOF replays from the given offset. */
   static byte[] replayed(SegmentedLog log, long from) throws IOException {
     java.io.ByteArrayOutputStream all = new java.io.ByteArrayOutputStream();
-    SegmentReplay.of(
-        log,
+    log.replay(
         from,
         Long.MAX_VALUE,
         (offset, bytes) -> {
@@ -135,5 +133,9 @@ final class LogFixture {
           all.writeBytes(bytes.toArray(java.lang.foreign.ValueLayout.JAVA_BYTE));
         });
     return all.toByteArray();
+  }
+
+  Catalog catalog() {
+    return log.catalog();
   }
 }

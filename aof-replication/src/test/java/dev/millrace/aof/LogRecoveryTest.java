@@ -44,15 +44,14 @@ class LogRecoveryTest {
 
   static SegmentedLog reopen(MemoryStore store, Ledger.Source ledgers, RecoveryOptions terms)
       throws IOException {
-    return new LogRecovery(
-            LogFixture.OPTIONS,
-            terms,
-            store,
-            ledgers,
-            new RespScanner(),
-            () -> 0,
-            new SplittableRandom(LogFixture.SEEDS.incrementAndGet()))
-        .open();
+    return SegmentedLog.open(
+        LogFixture.OPTIONS,
+        terms,
+        store,
+        ledgers,
+        new RespScanner(),
+        () -> 0,
+        new SplittableRandom(LogFixture.SEEDS.incrementAndGet()));
   }
 
   static Manifest manifestOf(MemoryStore store) throws IOException {
@@ -423,7 +422,7 @@ class LogRecoveryTest {
         TestStream old = new TestStream(2);
         LogFixture fixture = LogFixture.threeSegments(old);
         fixture.writer.finish(0);
-        fixture.log.writerClosed();
+        fixture.log.catalog().endAppending();
         long offset = collide ? fixture.log.segments().get(1).range().start() : 17;
         BaseDraft draft = fixture.log.drafts().newRestartBase(offset);
         draft.write(ByteBuffer.wrap(new byte[] {9, 9}));
@@ -476,7 +475,7 @@ class LogRecoveryTest {
     ReplicationHistory history =
         ReplicationHistory.startingWith(ReplicationId.random(new SplittableRandom(9)));
     SegmentedLog log =
-        LogStart.forReplicas(
+        LogForReplicas.start(
             LogFixture.OPTIONS, store, ledger.source(), new RespScanner(), () -> 0, 5000, history);
     assertThat(log.held().start()).isEqualTo(5000);
     assertThat(log.history()).isEqualTo(history);

@@ -47,7 +47,7 @@ class LogRollbackTest {
 
   private static void stop(LogFixture fixture) throws IOException {
     fixture.writer.finish(0);
-    fixture.log.writerClosed();
+    fixture.log.catalog().endAppending();
   }
 
   private DivergencePoint forkIn(LogFixture fixture, long offset) {
@@ -55,7 +55,7 @@ class LogRollbackTest {
   }
 
   private static void rollBack(SegmentedLog log, DivergencePoint fork) throws IOException {
-    try (LogCut cut = new LogCut(log, fork)) {
+    try (LogCut cut = log.prepareCut(fork)) {
       cut.rollBack();
     }
   }
@@ -133,7 +133,7 @@ class LogRollbackTest {
     // With 10,000 free bytes it fits, but would leave too little free space.
     for (long freeBytes : new long[] {1, 10_000}) {
       fixture.store.setCapacity(fixture.store.used() + freeBytes);
-      assertThatThrownBy(() -> new LogCut(fixture.log, fork)).isInstanceOf(IOException.class);
+      assertThatThrownBy(() -> fixture.log.prepareCut(fork)).isInstanceOf(IOException.class);
       assertThat(fixture.store.files()).noneMatch(name -> name.startsWith("temp"));
     }
     fixture.store.setCapacity(Long.MAX_VALUE);

@@ -49,7 +49,7 @@ class MemoryFileStoreTest {
     writer.write(ByteBuffer.wrap(stream.next()));
     writer.roll(0);
     millis += 2000;
-    log.retire();
+    log.retention().retire();
     BaseInfo base = log.bases().getFirst();
     assertThat(Files.readAllBytes(base.path())).containsExactly(1, 2, 3);
     assertThat(LogFixture.replayed(log, reader.offset()))
@@ -57,7 +57,7 @@ class MemoryFileStoreTest {
 
     SegmentFile open = log.openBase(base);
     reader.close();
-    log.retire();
+    log.retention().retire();
     assertThat(log.bases()).isEmpty();
     assertThat(log.segments()).hasSize(1);
     ByteBuffer read = ByteBuffer.allocate(3);
@@ -65,7 +65,7 @@ class MemoryFileStoreTest {
     assertThat(read.array()).containsExactly(1, 2, 3);
     open.close();
     writer.finish(0);
-    log.writerClosed();
+    log.catalog().endAppending();
     log.close();
   }
 

@@ -102,10 +102,10 @@ class PartialBaseTest {
     store.put("temp-base-5.rdb", new byte[1]);
 
     SegmentedLog log = LogFixture.open(store, new MemoryLedger(List.of()), LogFixture.OPTIONS);
-    PartialBase found = Objects.requireNonNull(PartialBase.findIn(log));
+    PartialBase found = Objects.requireNonNull(PartialBase.findIn(log.drafts()));
     assertThat(found.part().position()).isEqualTo(2 * FSYNC_BYTES);
     append(found, content.length);
-    log.restart(found.toRestartBase(log), ReplicationHistory.ofMaster(base.id()));
+    log.restart(found.toRestartBase(log.drafts()), ReplicationHistory.ofMaster(base.id()));
 
     assertThat(store.get("base-9000.rdb")).isEqualTo(content);
     assertThat(log.checks().checksumOf(log.bases().getFirst())).isEqualTo(base.crc32c());

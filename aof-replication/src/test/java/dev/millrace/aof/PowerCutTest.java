@@ -3,6 +3,7 @@ package dev.millrace.aof;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.millrace.aof.directory.TemporaryNames;
 import dev.millrace.aof.files.DiskFullException;
 import dev.millrace.aof.integrity.LogDamagedException;
 import dev.millrace.aof.ledger.LedgerFiles;
@@ -77,7 +78,7 @@ class PowerCutTest {
         check(state, seed);
       }
     }
-    assertThat(cuts).anyMatch(when -> when.startsWith("rename " + CompressionJob.TEMPORARY));
+    assertThat(cuts).anyMatch(when -> when.startsWith("rename " + TemporaryNames.COMPRESSING));
   }
 
   /**

@@ -1,16 +1,9 @@
 package dev.millrace.aof;
 
-import dev.millrace.aof.files.MemoryFileStore;
-import dev.millrace.aof.files.SegmentStore;
-import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
-import dev.millrace.aof.ledger.Ledger;
-import dev.millrace.aof.ledger.NoLedger;
 import dev.millrace.aof.retention.Pin;
-import dev.millrace.backlog.ReplicationHistory;
-import dev.millrace.backlog.ReplicationId;
+import dev.millrace.aof.retention.RetentionLimit;
 import java.util.List;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.openjdk.jcstress.annotations.Actor;
 import org.openjdk.jcstress.annotations.Arbiter;
@@ -32,49 +25,17 @@ import org.openjdk.jcstress.infra.results.III_Result;
 @State
 public class PrependStress {
   private static final long END = 100;
-  private static final LogOptions OPTIONS = LogOptions.DEFAULTS;
-  private static final SegmentStore STORE = new MemoryFileStore();
-  private static final Ledger LEDGER = new NoLedger();
-  private static final HeldBases BASES = noBases();
-
   private final HeldSegments segments =
-      new HeldSegments(
-          STORE,
-          LEDGER,
-          () -> 0,
-          BASES,
-          new PendingDeletions(),
-          List.of(new Segment(new SegmentName(END))));
+      new HeldSegments(List.of(new Segment(new SegmentName(END))));
   private @Nullable Pin pin;
 
-  private static HeldBases noBases() {
-    ReplicationHistory history = ReplicationHistory.ofMaster(ReplicationId.parse("a".repeat(40)));
-    Recovery recovery =
-        new Recovery(null, List.of(), END, END, history, true, false, 0, false, List.of());
-    RecoveredLog found =
-        new RecoveredLog(
-            Manifest.EMPTY,
-            false,
-            List.of(),
-            List.of(),
-            false,
-            END,
-            0,
-            new CRC32C(),
-            recovery,
-            new LateSteps());
-    ManifestFile manifest = new ManifestFile(STORE, OPTIONS.name(), found);
-    return new HeldBases(
-        STORE, LEDGER, () -> 0, OPTIONS.environment(), manifest, new PendingDeletions(), found);
-  }
-
-  /** Adds a segment that is so old that retention deletes it again. Both hold the AOF's lock. */
+  /** Adds a segment, which retention deletes again. Both hold the AOF's lock. */
   @Actor
   public void fetcherAndRetention() {
     Segment older = new Segment(new SegmentName(0));
-    older.seal(END, 0, 0, OPTIONS.environment().monotonicMillis() - 60_000);
+    older.seal(END, 0, 0, 0);
     segments.prepend(older);
-    boolean _ = segments.retireNext(END, OPTIONS, Long.MAX_VALUE >> 1, 0);
+    boolean _ = segments.dropOldest(END, RetentionLimit.SIZE, false);
   }
 
   /** Pins the older segment, and looks for it. */

@@ -108,7 +108,7 @@ class PsyncAofTest {
       }
     }
     writer.finish(0);
-    log.writerClosed();
+    log.catalog().endAppending();
   }
 
   /** A socket without TLS, which a transfer needs only for its descriptor. */

@@ -78,7 +78,7 @@ class RealDiskTest {
 
   private static void stop(SegmentedLog log, DirectWriter writer) throws IOException {
     writer.finish(0);
-    log.writerClosed();
+    log.catalog().endAppending();
     log.close();
   }
 
@@ -174,7 +174,7 @@ class RealDiskTest {
     DirectWriter writer = new DirectWriter(log);
     fill(log, writer, 3);
     writer.sync();
-    log.ledger().sync();
+    log.catalog().ledger().sync();
     FileSegmentStore store = FileSegmentStore.existing(directory());
     LogInspector inspector =
         new LogInspector(

@@ -164,7 +164,7 @@ class RestoreBasesTest {
     long spareBytes = 10 + 3 * 2000;
     fixture.store.setCapacity(fixture.store.used() - spareBytes + 5 * SEGMENT_BYTES + 2000);
 
-    log.retire();
+    log.retention().retire();
 
     assertThat(log.bases()).hasSize(2);
     assertThat(log.held().start()).isZero();
@@ -174,11 +174,11 @@ class RestoreBasesTest {
   @Test
   void aVolumeWithoutInodesShouldCountAsFull() throws IOException {
     rewrite(5, 10);
-    log.retire();
+    log.retention().retire();
     assertThat(log.held().start()).isZero();
 
     fixture.store.setFilesMax(Long.MAX_VALUE - fixture.store.freeInodes());
-    log.retire();
+    log.retention().retire();
 
     assertThat(fixture.store.freeInodes()).isPositive();
     assertThat(recordedLimit()).isEqualTo(RetentionLimit.VOLUME);

@@ -33,7 +33,7 @@ class RetentionModelTest {
       moveAReader();
       writeASegment();
       fixture.millis += 1000L * random.nextInt(3);
-      fixture.log.retire();
+      fixture.log.retention().retire();
 
       while (!segments.isEmpty()
           && segments.getFirst().end <= neededFrom(size)

@@ -55,13 +55,13 @@ class RetentionPassTest {
             mayDelete.acquireUninterruptibly();
           }
         };
-    return begin(log::retire);
+    return begin(log.retention()::retire);
   }
 
   @Test
   void overlappingPassesShouldDeleteNoMoreThanOne() throws IOException {
-    RetentionPass one = log.newRetentionPass();
-    RetentionPass other = log.newRetentionPass();
+    RetentionPass one = log.retention().newPass();
+    RetentionPass other = log.retention().newPass();
 
     for (int i = 0; i < 8; i++) {
       one.advance();
@@ -73,7 +73,7 @@ class RetentionPassTest {
 
   @Test
   void l3_aPinTakenDuringAPassShouldProtectItsSegment() throws IOException {
-    RetentionPass pass = log.newRetentionPass();
+    RetentionPass pass = log.retention().newPass();
     assertThat(pass.advance()).isTrue();
     long start = log.held().start();
 
@@ -100,7 +100,7 @@ class RetentionPassTest {
   @Test
   void aNewAofShouldNotReuseANameThatIsStillBeingDeleted() throws Exception {
     fixture.writer.finish(0);
-    log.writerClosed();
+    log.catalog().endAppending();
     FutureTask<Void> deletion = hangInFirstDeletion();
     fixture.store.setCapacity(Long.MAX_VALUE);
     ReplicationHistory history = log.history();
@@ -121,7 +121,7 @@ class RetentionPassTest {
   @Test
   void closingShouldWaitForTheRunningDeletionAndEndThePass() throws Exception {
     fixture.writer.finish(0);
-    log.writerClosed();
+    log.catalog().endAppending();
     FutureTask<Void> deletion = hangInFirstDeletion();
 
     FutureTask<Void> closing = begin(log::close);

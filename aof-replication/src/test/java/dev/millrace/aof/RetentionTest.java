@@ -63,11 +63,11 @@ class RetentionTest {
     assertThat(fixture.log.held().start()).isEqualTo(second);
 
     fixture.store.setCapacity(fixture.store.used());
-    fixture.log.retire();
+    fixture.log.retention().retire();
     assertThat(fixture.log.held().start()).isGreaterThan(second);
 
     fixture.log.retention().keepFor(Long.MAX_VALUE);
-    fixture.log.retire();
+    fixture.log.retention().retire();
     assertThat(fixture.log.held().start()).isEqualTo(stream.end());
   }
 
@@ -96,11 +96,11 @@ class RetentionTest {
     long kept = stream.end();
     assertThat(fixture.log.held().start()).isZero();
     fixture.store.setCapacity(fixture.store.used() + kept);
-    fixture.log.retire();
+    fixture.log.retention().retire();
     assertThat(fixture.log.segments()).as("as much is left as is kept").hasSize(5);
     assertThat(fixture.log.retention().roomBytes()).isEqualTo(2 * kept);
     fixture.store.setCapacity(fixture.store.used());
-    fixture.log.retire();
+    fixture.log.retention().retire();
     long start = fixture.log.held().start();
     assertThat(fixture.log.retention().lastLimit()).isEqualTo(RetentionLimit.VOLUME);
     assertThat(kept - start).isBetween(1L, fixture.store.usableBytes());
@@ -128,11 +128,11 @@ class RetentionTest {
     // the older snapshot, that snapshot, and the segments after it.
     long sinceFormer = stream.end() / 3 + kept.getLast().bytes();
     fixture.log.configure(fixture.log.options().withRetention(sinceFormer, Long.MAX_VALUE));
-    fixture.log.retire();
+    fixture.log.retention().retire();
     assertThat(fixture.log.bases()).isEqualTo(kept);
     assertThat(fixture.log.held().start()).isEqualTo(kept.getLast().offset());
     fixture.log.configure(fixture.log.options().withRetention(sinceFormer - 1, Long.MAX_VALUE));
-    fixture.log.retire();
+    fixture.log.retention().retire();
     assertThat(fixture.log.bases()).containsExactly(kept.getFirst());
     assertThat(fixture.log.held().start()).isEqualTo(kept.getLast().offset());
   }
@@ -149,10 +149,10 @@ class RetentionTest {
     assertThat(fixture.log.pin(0)).as("gone").isNull();
     assertThat(fixture.log.openTransfer(0)).isNull();
     pin.advance(second.range().end());
-    fixture.log.retire();
+    fixture.log.retention().retire();
     assertThat(fixture.log.held().start()).isEqualTo(second.range().end());
     pin.close();
-    fixture.log.retire();
+    fixture.log.retention().retire();
     assertThat(fixture.log.segments()).hasSize(1);
   }
 
@@ -165,7 +165,7 @@ class RetentionTest {
       adoptBase(fixture, stream.end());
       assertThat(fixture.log.held().start()).isZero();
     }
-    fixture.log.retire();
+    fixture.log.retention().retire();
 
     assertThat(fixture.log.held().start()).isEqualTo(stream.end());
   }
@@ -188,7 +188,7 @@ class RetentionTest {
     assertThat(slow.next(1)).isNotNull();
 
     fixture.store.setCapacity(fixture.store.used());
-    fixture.log.retire();
+    fixture.log.retention().retire();
 
     assertThatThrownBy(() -> slow.next(1)).hasMessageContaining("lack of free space");
     assertThat(quick.next(1)).isNotNull();
@@ -204,7 +204,7 @@ class RetentionTest {
     adoptBase(fixture, stream.end());
 
     fixture.store.setCapacity(fixture.store.used());
-    fixture.log.retire();
+    fixture.log.retention().retire();
 
     own.requireNotRevoked();
     reader.requireNotRevoked();
@@ -223,7 +223,7 @@ class RetentionTest {
     adoptBase(fixture, stream.end());
 
     fixture.store.setCapacity(fixture.store.used() + 1);
-    fixture.log.retire();
+    fixture.log.retention().retire();
     assertThat(fixture.log.bases()).hasSize(1);
     replica.requireNotRevoked();
 
@@ -243,13 +243,13 @@ class RetentionTest {
     Claim absent = new Claim(1, stream.end());
     fixture.log.retention().claim(List.of(absent));
     fixture.write(new byte[50]);
-    fixture.log.retire();
+    fixture.log.retention().retire();
     assertThat(fixture.log.held().start()).isZero();
     assertThat(fixture.log.retention().headroom(absent, stream.end() + 20))
         .isEqualTo(Headroom.within(50, 20, "aof-retention-size"));
 
     fixture.write(new byte[1]);
-    fixture.log.retire();
+    fixture.log.retention().retire();
     assertThat(fixture.log.held().start()).isEqualTo(stream.end());
   }
 
@@ -263,7 +263,7 @@ class RetentionTest {
         LogFixture.open(fixture.store.copy(), new MemoryLedger(List.of()), NOTHING_KEPT);
 
     assertThat(started.held().start()).isZero();
-    started.retire();
+    started.retention().retire();
     assertThat(started.held().start()).isEqualTo(stream.end());
   }
 
@@ -340,7 +340,7 @@ class RetentionTest {
     assertThat(fixture.log.held().start()).isEqualTo(first);
     draft.close();
     assertThat(fixture.store.files()).noneMatch(n -> n.startsWith("temp-"));
-    fixture.log.retire();
+    fixture.log.retention().retire();
     assertThat(fixture.log.segments()).hasSize(1);
   }
 
@@ -374,9 +374,12 @@ class RetentionTest {
     LogFixture fixture = filled(new TestStream(1), LogFixture.OPTIONS);
     List<Long> starts = fixture.log.segments().stream().map(each -> each.range().start()).toList();
     adoptBase(fixture, starts.get(2));
-    fixture.log.checks().markBad(fixture.log.requireSegmentAt(starts.get(corrupt)), "is corrupt");
+    fixture
+        .log
+        .checks()
+        .markBad(fixture.log.catalog().requireSegmentAt(starts.get(corrupt)), "is corrupt");
 
-    fixture.log.retire();
+    fixture.log.retention().retire();
 
     assertThat(fixture.log.segments().getFirst().range().start()).isEqualTo(starts.get(firstKept));
   }
@@ -388,7 +391,7 @@ class RetentionTest {
     adoptBase(fixture, stream.end());
     fixture.store.setCapacity(fixture.store.used() + 1000);
 
-    fixture.log.retire();
+    fixture.log.retention().retire();
 
     assertThat(fixture.log.retention().roomBytes()).isEqualTo(1000);
     assertThat(fixture.log.retention().roomBytesAt(stream.end() + 300)).isEqualTo(700);

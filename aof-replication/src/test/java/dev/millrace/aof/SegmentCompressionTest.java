@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.millrace.aof.directory.CompressedIndex;
 import dev.millrace.aof.directory.StoredFrames;
+import dev.millrace.aof.directory.TemporaryNames;
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
@@ -74,7 +75,7 @@ class SegmentCompressionTest {
       for (long from : new long[] {0, 1, FRAME - 1, FRAME, LARGE, stream.end() - 1}) {
         assertThat(read(each, from)).isEqualTo(stream.bytes(from, stream.end()));
       }
-      assertThat(BoundaryScan.lastBoundary(each, new RespScanner(), FRAME + 7))
+      assertThat(each.lastBoundary(new RespScanner(), FRAME + 7))
           .isEqualTo(stream.boundaryBefore(FRAME + 7));
     }
   }
@@ -128,11 +129,11 @@ class SegmentCompressionTest {
     assertThatThrownBy(this::compressAll).hasMessageContaining("Input/output error");
 
     assertThat(read(log, 0)).isEqualTo(stream.bytes());
-    assertThat(store.files()).doesNotContain(CompressionJob.TEMPORARY);
+    assertThat(store.files()).doesNotContain(TemporaryNames.COMPRESSING);
     for (MemoryStore disk : crashed) {
       assertThat(read(reopen(disk), 0)).isEqualTo(stream.bytes());
       assertThat(disk.files())
-          .doesNotContain(CompressionJob.TEMPORARY)
+          .doesNotContain(TemporaryNames.COMPRESSING)
           .filteredOn(name -> name.startsWith(FIRST.fileName()))
           .hasSize(1);
     }
@@ -193,17 +194,17 @@ class SegmentCompressionTest {
 
   /** Readers do not take the AOF's lock, so one can arrive after the job's last check. */
   @Test
-  @SuppressWarnings("NullAway") // an exchange involves no base
   void l3_aReaderThatArrivesJustBeforeTheExchangeKeepsThePlainSegment() throws IOException {
     segment(SMALL);
-    Segment plain = log.requireSegmentAt(0);
-    HeldSegments held =
-        new HeldSegments(store, ledger, () -> 0, null, new PendingDeletions(), List.of(plain));
+    Segment plain = log.catalog().requireSegmentAt(0);
+    Catalog catalog = log.catalog();
 
-    assertThat(held.addReader(0)).isSameAs(plain);
+    catalog.edit(edit -> {
+      assertThat(catalog.addReader(0)).isSameAs(plain);
+      assertThat(edit.compress(plain, plain.compressed(100))).isFalse();
+    });
 
-    assertThat(held.exchangeUnlessRead(plain, plain.compressed(100))).isFalse();
-    assertThat(held.all()).containsExactly(plain);
+    assertThat(catalog.segments()).startsWith(plain);
   }
 
   @Test
@@ -214,7 +215,7 @@ class SegmentCompressionTest {
     store.observer =
         operation -> {
           if (operation.equals("sync directory")) {
-            log.retire();
+            log.retention().retire();
           }
         };
 
@@ -267,7 +268,7 @@ class SegmentCompressionTest {
     try (SegmentSource source = source(reading, FRAME)) {
       if (how.equals("scrubbed")) {
         fixture.millis += 7 * 3600_000;
-        new Scrub(log).step(Long.MAX_VALUE);
+        new Scrub(log.checks()).step(Long.MAX_VALUE);
         assertThat(log.checks().badFiles()).isOne();
       }
       assertThatThrownBy(
@@ -389,7 +390,7 @@ class SegmentCompressionTest {
     compressedHistory(SMALL);
     long end = stream.boundaryBefore(log.bases().getLast().offset() + afterBase);
     fixture.writer.finish(0);
-    log.writerClosed();
+    log.catalog().endAppending();
     SplittableRandom random = new SplittableRandom(3);
     store.observer =
         operation -> {
@@ -401,7 +402,7 @@ class SegmentCompressionTest {
           }
         };
 
-    try (LogCut cut = new LogCut(log, new DivergencePoint(log.history().id(), end))) {
+    try (LogCut cut = log.prepareCut(new DivergencePoint(log.history().id(), end))) {
       assertThat(log.compression().hasWork()).isFalse();
       cut.rollBack();
     }
@@ -419,7 +420,7 @@ class SegmentCompressionTest {
     store.setCapacity(store.used() + (1 << 20) + LARGE / 2);
     DivergencePoint fork = new DivergencePoint(log.history().id(), log.bases().getLast().offset());
 
-    assertThatThrownBy(() -> new LogCut(log, fork))
+    assertThatThrownBy(() -> log.prepareCut(fork))
         .hasMessageStartingWith("not enough disk space to expand");
 
     assertThat(log.segments()).map(SegmentInfo::isCompressed).containsExactly(true, true, false);

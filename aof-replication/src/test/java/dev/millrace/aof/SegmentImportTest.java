@@ -3,6 +3,7 @@ package dev.millrace.aof;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.millrace.aof.directory.TemporaryNames;
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
@@ -56,17 +57,15 @@ class SegmentImportTest {
   }
 
   private SegmentImport newImport() {
-    return new SegmentImport(log, () -> {});
+    return log.newImport(() -> {});
   }
 
   private SegmentOffer nextOffer() {
-    return Check.present(
-        SegmentExport.offerBefore(master.log, log.retention().firstOffset()), "an offer");
+    return Check.present(master.log.offerBefore(log.retention().firstOffset()), "an offer");
   }
 
   private void fetchOne(SegmentImport target, int checksumError) throws IOException {
-    try (SegmentExport export =
-        Check.present(SegmentExport.open(master.log, target.end()), "an export")) {
+    try (SegmentExport export = Check.present(master.log.openExport(target.end()), "an export")) {
       long read;
       do {
         read = export.verifyStep();
@@ -133,8 +132,8 @@ class SegmentImportTest {
     fetchAll();
 
     assertHoldsTheStream(log);
-    assertThat(SegmentExport.offerBefore(master.log, stream.end() + 1)).isNull();
-    assertThat(SegmentExport.offerBefore(master.log, 0)).isNull();
+    assertThat(master.log.offerBefore(stream.end() + 1)).isNull();
+    assertThat(master.log.offerBefore(0)).isNull();
   }
 
   @ParameterizedTest
@@ -154,7 +153,7 @@ class SegmentImportTest {
             SegmentedLog found =
                 LogFixture.open(disk, ledger.afterPowerCut(random), LogFixture.OPTIONS);
             assertThat(found.writtenOffset()).isEqualTo(stream.end());
-            assertThat(disk.files()).doesNotContain(SegmentImport.TEMPORARY);
+            assertThat(disk.files()).doesNotContain(TemporaryNames.FETCHING);
             assertHoldsTheStream(found);
             starts.add(found.held().start());
           }
@@ -172,7 +171,7 @@ class SegmentImportTest {
     }
 
     assertThat(log.held().start()).isEqualTo(stream.end());
-    assertThat(store.files()).doesNotContain(SegmentImport.TEMPORARY);
+    assertThat(store.files()).doesNotContain(TemporaryNames.FETCHING);
   }
 
   @Test
@@ -181,7 +180,7 @@ class SegmentImportTest {
     master.store.decay(new SegmentName(nextOffer().start()).fileName(), 10);
 
     assertThatThrownBy(this::fetchAll).hasMessageContaining("is corrupt");
-    assertThat(SegmentExport.offerBefore(master.log, stream.end())).isNull();
+    assertThat(master.log.offerBefore(stream.end())).isNull();
   }
 
   @Test
@@ -241,7 +240,7 @@ class SegmentImportTest {
         fetchOne(target, 0);
       }
     }
-    log.retire();
+    log.retention().retire();
 
     assertThat(log.held().start()).isZero();
   }
@@ -251,7 +250,7 @@ class SegmentImportTest {
     fullSyncAt(stream.end());
     fetchAll();
     log.configure(LogFixture.OPTIONS.withRetention(0, Long.MAX_VALUE));
-    log.retire();
+    log.retention().retire();
     assertThat(log.held().start()).isEqualTo(stream.end());
     fetchAll();
 

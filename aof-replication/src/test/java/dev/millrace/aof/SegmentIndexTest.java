@@ -63,18 +63,19 @@ class SegmentIndexTest {
     long end = all.getLast().start();
     SegmentedLog log =
         LogFixture.open(new MemoryStore(), new MemoryLedger(List.of()), LogOptions.DEFAULTS);
-    log.replace(_ ->
-        new RecoveredLog(
-            Manifest.EMPTY,
-            false,
-            all,
-            List.of(),
-            false,
-            FIRST,
-            0,
-            new CRC32C(),
-            log.recovery(),
-            new LateSteps()));
+    log.catalog()
+        .replace(_ ->
+            new RecoveredLog(
+                Manifest.EMPTY,
+                false,
+                all,
+                List.of(),
+                false,
+                FIRST,
+                0,
+                new CRC32C(),
+                log.recovery(),
+                new LateSteps()));
 
     for (Segment segment : all) {
       long offset = segment.start();

@@ -77,7 +77,14 @@ class SlowFsyncTest {
                 environment));
     journal =
         new Journal(
-            log, backlog, durable::add, (state, why) -> {}, () -> nanos, cycles::add, cycles::add);
+            log.catalog(),
+            log.retention(),
+            backlog,
+            durable::add,
+            (state, why) -> {},
+            () -> nanos,
+            cycles::add,
+            cycles::add);
   }
 
   @AfterEach

@@ -135,7 +135,7 @@ class TransferEndsTest {
 
   @Test
   void aFetchWhoseConnectionHasClosedShouldEndBeforeItsFirstTurn() {
-    SegmentExport export = Objects.requireNonNull(SegmentExport.open(log, 1));
+    SegmentExport export = Objects.requireNonNull(log.openExport(1));
 
     new SegmentTransfer(new Fetcher(), log, export, 1, threads, counters).start(null);
 

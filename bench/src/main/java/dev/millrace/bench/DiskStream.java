@@ -49,7 +49,7 @@ final class DiskStream implements AutoCloseable {
             0,
             ReplicationHistory.startingWith(ReplicationId.random(new SplittableRandom(1))));
     backlog = new Backlog(0, retainBytes, BLOCK_BYTES, LIMIT_BYTES);
-    journal = new Journal(log, backlog, offset -> {}, (state, why) -> {}, System::nanoTime);
+    journal = log.newJournal(backlog, offset -> {}, (state, why) -> {}, System::nanoTime);
     ring =
         new StreamRing<>(
             Environment.SYSTEM, RING_EVENTS, (thread, event, failure) -> failure.printStackTrace());

@@ -6,6 +6,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The names of temporary files in an AOF directory. */
 public final class TemporaryNames {
+  /** The segment that is being compressed. */
+  public static final String COMPRESSING = LogFiles.TEMPORARY_PREFIX + "compressing.zst";
+
+  /** The segment that is being fetched from another server. */
+  public static final String FETCHING = LogFiles.TEMPORARY_PREFIX + "fetching.aof";
 
   private static final String PARTIAL_PREFIX = LogFiles.TEMPORARY_PREFIX + "partial-";
   private static final String PARTIAL_SUFFIX = ".rdb";

@@ -1,6 +1,5 @@
 package dev.millrace.aof.ledger;
 
-import dev.millrace.aof.LogWriter;
 import dev.millrace.aof.integrity.Checksums;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +35,7 @@ final class CheckpointThinning {
     if (oldest == null || newest == null) {
       return records;
     }
-    long bytesMax = Math.max(LogWriter.CHECKPOINT_BYTES, (newest.offset() - oldest.from()) / PARTS);
+    long bytesMax = Math.max(Ledger.CHECKPOINT_BYTES, (newest.offset() - oldest.from()) / PARTS);
     List<LedgerRecord> kept = new ArrayList<>(records.size());
     LedgerRecord.Checkpoint last = null;
     int lastIndex = 0;

@@ -12,6 +12,9 @@ import java.util.List;
  * must not be used on the executor.
  */
 public interface Ledger extends Closeable {
+  /** The number of stream bytes after which a checkpoint is due. */
+  long CHECKPOINT_BYTES = 4L << 20;
+
   /**
    * Returns the records that were on disk when this ledger was opened, oldest first. There are none
    * if the ledger is corrupt. Torn and obsolete records are omitted, and consecutive checkpoints

@@ -131,7 +131,7 @@ public final class CurrentAof implements EventHandler<StreamEvent<JournalControl
     }
     opened.retention().spareFiles(spareFiles);
     Journal writer =
-        new Journal(opened, backlog, durableListener, failureListener, environment::nanoTime);
+        opened.newJournal(backlog, durableListener, failureListener, environment::nanoTime);
     writer.afterWrite(this::wrote);
     log = opened;
     journal = writer;

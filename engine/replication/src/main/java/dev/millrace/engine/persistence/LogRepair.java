@@ -99,7 +99,8 @@ final class LogRepair implements Periodic {
   }
 
   private void scrub(SegmentedLog log) {
-    Scrub current = scrub != null && scrub.belongsTo(log) ? scrub : new Scrub(log);
+    Scrub current =
+        scrub != null && scrub.belongsTo(log.checks()) ? scrub : new Scrub(log.checks());
     long bytes = scrubBytesPerSecond.getAsLong();
     scrub = current;
     isScrubbing = true;

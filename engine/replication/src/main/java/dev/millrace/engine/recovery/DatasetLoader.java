@@ -1,7 +1,6 @@
 package dev.millrace.engine.recovery;
 
 import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.SegmentReplay;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.zstd.UndecodableException;
 import dev.millrace.backlog.Environment;
@@ -128,7 +127,7 @@ public final class DatasetLoader {
           replay.onProgress(bytes -> progress.read(baseBytes + bytes));
           replay.timesFrom(
               log.isInMemory() ? ReplayTimes.NONE : new WriteTimesFile(log.directory()));
-          SegmentReplay.of(log, from == null ? log.held().start() : from.offset(), to, replay);
+          log.replay(from == null ? log.held().start() : from.offset(), to, replay);
           if (skipUnsupported) {
             log.stockBarrier().misreadAt(replay.misreadOffset());
           }

@@ -143,7 +143,7 @@ final class CommandBoundaries {
 
   private static long scanTo(long offset, SegmentedLog log, Connection connection)
       throws IOException {
-    try (BoundaryScan scan = new BoundaryScan(log, new UnitScanner(), offset)) {
+    try (BoundaryScan scan = log.scanForBoundary(new UnitScanner(), offset)) {
       while (!scan.isDone() && isOpen(connection)) {
         scan.advance();
       }

@@ -57,7 +57,7 @@ final class SegmentRequests {
   /** Replies with the segment that leads up to {@code end}. */
   void describe(Call call, long end) {
     SegmentedLog log = feeds.log().log();
-    SegmentOffer offer = log == null ? null : SegmentExport.offerBefore(log, end);
+    SegmentOffer offer = log == null ? null : log.offerBefore(end);
     call.reply().simple(offer == null ? SegmentProtocol.NONE : SegmentProtocol.text(offer));
   }
 
@@ -69,7 +69,7 @@ final class SegmentRequests {
     long sharedEnd = id == null ? -1 : history.get().validUpTo(id);
     SegmentExport export =
         log != null && end <= sharedEnd && !feeds.log().state().isTerminal()
-            ? SegmentExport.open(log, end)
+            ? log.openExport(end)
             : null;
     if (log == null || export == null) {
       call.reply().simple(SegmentProtocol.NONE);

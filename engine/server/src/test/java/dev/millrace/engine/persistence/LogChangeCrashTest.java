@@ -185,7 +185,7 @@ class LogChangeCrashTest {
       DivergencePoint fork = new DivergencePoint(log.history().id(), store.stream.offset());
       store.appendEcho("lost");
       store.awaitWritten();
-      try (LogCut cut = new LogCut(log, fork)) {
+      try (LogCut cut = log.prepareCut(fork)) {
         assertThat(recoverCopy()).isEqualTo("shared lost");
         Change change = store.start(Purpose.RESTART);
         assertThat(recoverCopy()).isEqualTo("shared lost");

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 import dev.millrace.aof.BaseDraft;
 import dev.millrace.aof.JournalControl;
 import dev.millrace.aof.LogForReplicas;
-import dev.millrace.aof.SegmentReplay;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.Environment;
@@ -129,8 +128,7 @@ public final class StreamOnDisk implements AutoCloseable {
   /** Returns the arguments of the ECHO commands in the AOF, separated by spaces. */
   static String echoedText(SegmentedLog log) throws IOException {
     StringBuilder all = new StringBuilder();
-    SegmentReplay.of(
-        log,
+    log.replay(
         log.held().start(),
         Long.MAX_VALUE,
         (offset, part) ->

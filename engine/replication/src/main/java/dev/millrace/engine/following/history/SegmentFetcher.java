@@ -110,7 +110,7 @@ final class SegmentFetcher {
     this.counters = counters;
     this.id = id;
     this.log = log;
-    this.target = new SegmentImport(log, this::requireNotCancelled);
+    this.target = log.newImport(this::requireNotCancelled);
     this.times = times;
   }
 

@@ -66,7 +66,7 @@ public final class PartialBaseKeeper implements AutoCloseable {
   public void restore() {
     SegmentedLog log = aof.log();
     try {
-      PartialBase found = log == null ? null : PartialBase.findIn(log);
+      PartialBase found = log == null ? null : PartialBase.findIn(log.drafts());
       retained = found == null ? null : new Retained(found, log);
     } catch (IOException e) {
       LOG.warn("Cannot resume the full sync from before this start: {}", FileErrors.of(e));
@@ -139,7 +139,7 @@ public final class PartialBaseKeeper implements AutoCloseable {
     PartialBase partial =
         log == null
             ? createAnonymous(place, base)
-            : log.isInMemory() ? null : PartialBase.createIn(log, base);
+            : log.isInMemory() ? null : PartialBase.createIn(log.drafts(), base);
     if (partial == null) {
       LOG.warn(
           "This full sync starts again if its link breaks. To be resumed, it needs a writable {}"

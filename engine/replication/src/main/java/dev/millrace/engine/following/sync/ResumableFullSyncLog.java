@@ -98,7 +98,7 @@ final class ResumableFullSyncLog implements FullSyncStore {
       return;
     }
     partial.expect(trailer.whole());
-    draft = partial.toRestartBase(log);
+    draft = partial.toRestartBase(log.drafts());
     draft.fsync();
   }
 

@@ -1,7 +1,6 @@
 package dev.millrace.engine.following.sync;
 
 import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.BoundaryScan;
 import dev.millrace.aof.LogCut;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.retention.Pin;
@@ -142,7 +141,7 @@ public final class Rollback {
           throw new IOException("the AOF from offset " + from + " is no longer retained");
         }
         log.checks().requireIntactFrom(from);
-        offset = BoundaryScan.lastBoundary(log, new UnitScanner(), fork.offset());
+        offset = log.lastBoundary(new UnitScanner(), fork.offset());
         long bytes = (base == null ? 0 : base.bytes()) + offset - from;
         progress.begin(offset, bytes);
         LOG.info(
@@ -155,7 +154,7 @@ public final class Rollback {
           flushOldDataset(link, state, bytes);
         }
         database = past.load(log, base, offset, new LoadMonitor(link, past, alongside));
-        cut = new LogCut(log, new DivergencePoint(fork.id(), offset));
+        cut = log.prepareCut(new DivergencePoint(fork.id(), offset));
       }
       try (cut) {
         past.moveTo(next.keyspace);
