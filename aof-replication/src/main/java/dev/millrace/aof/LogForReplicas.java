@@ -1,5 +1,6 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.core.LogOptions;
 import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.files.MemoryFileStore;
 import dev.millrace.aof.files.SegmentStore;
@@ -7,6 +8,7 @@ import dev.millrace.aof.format.StreamScanner;
 import dev.millrace.aof.ledger.ChronicleLedger;
 import dev.millrace.aof.ledger.Ledger;
 import dev.millrace.aof.ledger.NoLedger;
+import dev.millrace.aof.start.LogStart;
 import dev.millrace.backlog.ReplicationHistory;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,7 +1,10 @@
 package dev.millrace.aof;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaMethodCall;
@@ -20,6 +23,16 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("slow")
 class ArchitectureTest {
+  private static final String[] CORE_AND_BELOW = {
+    "..aof.core",
+    "..aof.directory",
+    "..aof.files",
+    "..aof.format",
+    "..aof.integrity",
+    "..aof.ledger",
+    "..aof.resync",
+    "..aof.zstd"
+  };
   private static final JavaClasses MODULE =
       new ClassFileImporter()
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
@@ -43,13 +56,30 @@ class ArchitectureTest {
   }
 
   @Test
-  void checksShouldNotDependOnAnOpenAof() {
+  void theCoreAndWhatItUsesShouldNotDependOnAJob() {
+    classes()
+        .that()
+        .resideInAnyPackage(CORE_AND_BELOW)
+        .should()
+        .onlyDependOnClassesThat(
+            resideInAnyPackage(CORE_AND_BELOW).or(resideOutsideOfPackage("dev.millrace.aof..")))
+        .check(MODULE);
+  }
+
+  @Test
+  void theJobsShouldFormNoCycleWithEachOtherOrWithTheClassThatJoinsThem() {
+    slices()
+        .matching(
+            "dev.millrace.aof.([append|base|check|compression|core|fetch|read|retention|start])")
+        .should()
+        .beFreeOfCycles()
+        .check(MODULE);
     noClasses()
         .that()
-        .resideInAnyPackage("..aof.check", "..aof.directory")
+        .resideOutsideOfPackages("dev.millrace.aof", "..aof.transfer")
         .should()
         .dependOnClassesThat()
-        .resideInAnyPackage("dev.millrace.aof", "..aof.repair")
+        .resideInAnyPackage("dev.millrace.aof", "..aof.transfer")
         .check(MODULE);
   }
 

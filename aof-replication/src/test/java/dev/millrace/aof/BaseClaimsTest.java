@@ -3,6 +3,9 @@ package dev.millrace.aof;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.millrace.aof.base.BaseDraft;
+import dev.millrace.aof.core.BaseInfo;
+import dev.millrace.aof.core.LogOptions;
 import dev.millrace.aof.retention.BaseClaim;
 import dev.millrace.aof.retention.BaseClaims;
 import dev.millrace.aof.retention.Claim;

@@ -3,6 +3,9 @@ package dev.millrace.aof;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import dev.millrace.aof.base.BaseDraft;
+import dev.millrace.aof.core.FsyncPolicy;
+import dev.millrace.aof.core.LogOptions;
 import dev.millrace.aof.directory.LogFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;

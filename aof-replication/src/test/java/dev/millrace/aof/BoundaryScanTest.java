@@ -2,6 +2,8 @@ package dev.millrace.aof;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.aof.append.DirectWriter;
+import dev.millrace.aof.start.LogCut;
 import dev.millrace.backlog.DivergencePoint;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -2,6 +2,7 @@ package dev.millrace.aof;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.aof.append.DirectWriter;
 import dev.millrace.aof.integrity.Checksums;
 import dev.millrace.aof.ledger.LedgerRecord;
 import java.io.IOException;

@@ -3,8 +3,15 @@ package dev.millrace.aof;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.millrace.aof.base.BaseDraft;
+import dev.millrace.aof.check.Scrub;
+import dev.millrace.aof.core.BaseInfo;
+import dev.millrace.aof.core.SegmentInfo;
+import dev.millrace.aof.core.Verification;
 import dev.millrace.aof.format.BaseName;
-import dev.millrace.aof.retention.RetentionLimit;
+import dev.millrace.aof.ledger.RetentionLimit;
+import dev.millrace.aof.read.SegmentSource;
+import dev.millrace.aof.retention.RetentionTest;
 import dev.millrace.backlog.Check;
 import java.io.IOException;
 import java.nio.ByteBuffer;

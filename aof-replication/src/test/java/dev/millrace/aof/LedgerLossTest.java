@@ -3,12 +3,14 @@ package dev.millrace.aof;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.millrace.aof.append.DirectWriter;
 import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.ledger.ChronicleLedger;
 import dev.millrace.aof.ledger.Ledger;
 import dev.millrace.aof.ledger.LedgerFiles;
 import dev.millrace.aof.ledger.LedgerRecord;
+import dev.millrace.aof.start.RecoveryOptions;
 import dev.millrace.backlog.Environment;
 import java.io.IOException;
 import java.lang.reflect.Proxy;

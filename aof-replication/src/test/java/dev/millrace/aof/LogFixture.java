@@ -2,6 +2,10 @@ package dev.millrace.aof;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.aof.append.DirectWriter;
+import dev.millrace.aof.core.Catalog;
+import dev.millrace.aof.core.LogOptions;
+import dev.millrace.aof.start.RecoveryOptions;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.SystemEnvironment;
 import java.io.IOException;
@@ -12,24 +16,24 @@ import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 
 /**
- * An in-memory AOF for tests. No {@link Journal} thread runs. Instead, the test itself performs
+ * An in-memory AOF for tests. No {@code Journal} thread runs. Instead, the test itself performs
  * each write.
  */
-final class LogFixture {
-  static final LogOptions OPTIONS =
+public final class LogFixture {
+  public static final LogOptions OPTIONS =
       LogOptions.DEFAULTS.withRetention(Long.MAX_VALUE, Long.MAX_VALUE);
 
   // Gives each startup a new seed, and therefore a new replication ID, as in production.
   static final java.util.concurrent.atomic.AtomicLong SEEDS =
       new java.util.concurrent.atomic.AtomicLong();
 
-  final MemoryStore store;
-  final MemoryLedger ledger;
-  final SegmentedLog log;
-  final DirectWriter writer;
-  long millis = 2_000_000;
+  public final MemoryStore store;
+  public final MemoryLedger ledger;
+  public final SegmentedLog log;
+  public final DirectWriter writer;
+  public long millis = 2_000_000;
 
-  LogFixture(MemoryStore store, MemoryLedger ledger, LogOptions options) throws IOException {
+  public LogFixture(MemoryStore store, MemoryLedger ledger, LogOptions options) throws IOException {
     this.store = store;
     this.ledger = ledger;
     this.log = open(store, ledger, withMonotonicClock(options, () -> millis), () -> millis);
@@ -54,7 +58,7 @@ final class LogFixture {
         environment);
   }
 
-  static LogFixture fresh() {
+  public static LogFixture fresh() {
     try {
       return new LogFixture(new MemoryStore(), new MemoryLedger(List.of()), OPTIONS);
     } catch (IOException e) {
@@ -62,7 +66,7 @@ final class LogFixture {
     }
   }
 
-  static SegmentedLog open(MemoryStore store, MemoryLedger ledger, LogOptions options)
+  public static SegmentedLog open(MemoryStore store, MemoryLedger ledger, LogOptions options)
       throws IOException {
     return open(store, ledger, options, () -> 2_000_000);
   }
@@ -84,7 +88,7 @@ final class LogFixture {
    * Creates an AOF with two sealed segments and one open segment, with a checkpoint every few
    * commands.
    */
-  static LogFixture threeSegments(TestStream stream) throws IOException {
+  public static LogFixture threeSegments(TestStream stream) throws IOException {
     LogFixture fixture = fresh();
     for (int segment = 0; segment < 3; segment++) {
       if (segment > 0) {
@@ -101,14 +105,14 @@ final class LogFixture {
     return fixture;
   }
 
-  void write(byte[] bytes) throws IOException {
+  public void write(byte[] bytes) throws IOException {
     writer.write(ByteBuffer.wrap(bytes));
   }
 
   /**
    * Ends a randomized run: no pin is left, and no open file but the writer's, until it finishes.
    */
-  void finishAndAudit() throws IOException {
+  public void finishAndAudit() throws IOException {
     assertThat(log.isPinned()).as("pins").isFalse();
     writer.sync();
     assertThat(store.openFiles()).as("open files").isEqualTo(1);
@@ -116,12 +120,12 @@ final class LogFixture {
     assertThat(store.openFiles()).as("open files after the end").isZero();
   }
 
-  String lastSegment() {
+  public String lastSegment() {
     return log.segments().getLast().name().fileName();
   }
 
   /** The bytes that the AOF replays from the given offset. */
-  static byte[] replayed(SegmentedLog log, long from) throws IOException {
+  public static byte[] replayed(SegmentedLog log, long from) throws IOException {
     java.io.ByteArrayOutputStream all = new java.io.ByteArrayOutputStream();
     log.replay(
         from,
@@ -135,7 +139,7 @@ final class LogFixture {
     return all.toByteArray();
   }
 
-  Catalog catalog() {
+  public static Catalog catalogOf(SegmentedLog log) {
     return log.catalog();
   }
 }

@@ -3,12 +3,16 @@ package dev.millrace.aof;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.millrace.aof.base.BaseDraft;
+import dev.millrace.aof.check.LogTruncation;
+import dev.millrace.aof.core.BaseInfo;
+import dev.millrace.aof.core.SegmentInfo;
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.integrity.LogDamagedException;
 import dev.millrace.aof.ledger.Ledger;
-import dev.millrace.aof.repair.LogTruncation;
+import dev.millrace.aof.start.RecoveryOptions;
 import dev.millrace.backlog.Check;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;

@@ -3,7 +3,12 @@ package dev.millrace.aof;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.millrace.aof.append.DirectWriter;
+import dev.millrace.aof.base.BaseDraft;
+import dev.millrace.aof.core.BaseInfo;
+import dev.millrace.aof.core.LogOptions;
 import dev.millrace.aof.format.CutName;
+import dev.millrace.aof.start.LogCut;
 import dev.millrace.backlog.DivergencePoint;
 import dev.millrace.backlog.ReplicationHistory;
 import java.io.ByteArrayOutputStream;

@@ -4,8 +4,10 @@ import static dev.millrace.aof.LogRecoveryTest.reopen;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.millrace.aof.check.LogTruncation;
+import dev.millrace.aof.core.SegmentInfo;
 import dev.millrace.aof.integrity.LogDamagedException;
-import dev.millrace.aof.repair.LogTruncation;
+import dev.millrace.aof.start.RecoveryOptions;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;

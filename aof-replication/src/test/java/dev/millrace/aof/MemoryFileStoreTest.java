@@ -3,10 +3,13 @@ package dev.millrace.aof;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.millrace.aof.append.DirectWriter;
+import dev.millrace.aof.base.BaseDraft;
+import dev.millrace.aof.core.BaseInfo;
+import dev.millrace.aof.core.Pin;
 import dev.millrace.aof.files.MemoryFileStore;
 import dev.millrace.aof.files.ScratchFile;
 import dev.millrace.aof.files.SegmentFile;
-import dev.millrace.aof.retention.Pin;
 import dev.millrace.backlog.Check;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;

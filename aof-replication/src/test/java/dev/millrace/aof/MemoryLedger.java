@@ -9,14 +9,14 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /** An in-memory ledger. A power cut keeps the fsynced records and a random prefix of the rest. */
-class MemoryLedger implements Ledger {
+public class MemoryLedger implements Ledger {
   private final List<LedgerRecord> before;
   private final List<LedgerRecord> all;
   private int synced;
   private boolean invalidated;
-  boolean full;
+  public boolean full;
 
-  MemoryLedger(List<LedgerRecord> before) {
+  public MemoryLedger(List<LedgerRecord> before) {
     this.before = List.copyOf(before);
     this.all = new ArrayList<>(before);
     this.synced = all.size();
@@ -39,15 +39,15 @@ class MemoryLedger implements Ledger {
             };
   }
 
-  List<LedgerRecord> all() {
+  public List<LedgerRecord> all() {
     return List.copyOf(all);
   }
 
-  MemoryLedger reopened() {
+  public MemoryLedger reopened() {
     return new MemoryLedger(invalidated ? List.of() : all);
   }
 
-  MemoryLedger afterPowerCut(RandomGenerator random) {
+  public MemoryLedger afterPowerCut(RandomGenerator random) {
     return new MemoryLedger(
         invalidated ? List.of() : all.subList(0, random.nextInt(synced, all.size() + 1)));
   }

@@ -34,14 +34,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>For use by one thread at a time.
  */
-final class MemoryStore implements SegmentStore {
+public final class MemoryStore implements SegmentStore {
   private static final int PAGE = 512;
 
   /** A copy does not inherit it. */
-  String pageCacheId = "";
+  public String pageCacheId = "";
 
   /** Called before each modifying operation. A test throws from here to simulate a crash. */
-  interface Observer {
+  public interface Observer {
     void before(String operation) throws IOException;
   }
 
@@ -90,35 +90,35 @@ final class MemoryStore implements SegmentStore {
   private final List<Link> unsyncedLinks = new ArrayList<>();
   private long capacity = Long.MAX_VALUE;
   private int openFiles;
-  Observer observer = operation -> {};
-  Predicate<String> syncFails = name -> false;
+  public Observer observer = operation -> {};
+  public Predicate<String> syncFails = name -> false;
 
   /** The length of each range whose write-back was awaited. */
-  final List<Long> writeBacks = new ArrayList<>();
+  public final List<Long> writeBacks = new ArrayList<>();
 
   /**
    * Selects the files whose fsync fails with ENOSPC. This happens on volumes that allocate space
    * only when data is flushed.
    */
-  Predicate<String> syncHitsEnospc = name -> false;
+  public Predicate<String> syncHitsEnospc = name -> false;
 
-  int syncs;
+  public int syncs;
   long bytesRead;
 
-  void setCapacity(long bytes) {
+  public void setCapacity(long bytes) {
     capacity = bytes;
   }
 
-  long used() {
+  public long used() {
     return names.values().stream().mapToLong(i -> i.content.length).sum();
   }
 
-  int openFiles() {
+  public int openFiles() {
     return openFiles;
   }
 
   /** Returns one possible state of the disk after a power cut. */
-  MemoryStore afterPowerCut(RandomGenerator random) {
+  public MemoryStore afterPowerCut(RandomGenerator random) {
     MemoryStore left = new MemoryStore();
     Map<String, Inode> survived = new TreeMap<>(syncedNames);
     int survivalPercent = random.nextInt(0, 101);
@@ -164,13 +164,13 @@ final class MemoryStore implements SegmentStore {
    * Returns a copy of the disk in which all writes survive, as they do when only the process is
    * killed.
    */
-  MemoryStore copy() {
+  public MemoryStore copy() {
     MemoryStore copy = new MemoryStore();
     names.forEach((name, inode) -> copy.put(name, inode.content));
     return copy;
   }
 
-  void put(String name, byte[] content) {
+  public void put(String name, byte[] content) {
     Inode inode = new Inode();
     inode.content = content.clone();
     inode.synced = inode.content.clone();
@@ -178,11 +178,11 @@ final class MemoryStore implements SegmentStore {
     syncedNames.put(name, inode);
   }
 
-  byte[] get(String name) {
+  public byte[] get(String name) {
     return Check.present(names.get(name), name).content.clone();
   }
 
-  Set<String> files() {
+  public Set<String> files() {
     return new HashSet<>(names.keySet());
   }
 
@@ -276,7 +276,7 @@ final class MemoryStore implements SegmentStore {
     return pageCacheId;
   }
 
-  void setFilesMax(long count) {
+  public void setFilesMax(long count) {
     filesMax = count;
   }
 

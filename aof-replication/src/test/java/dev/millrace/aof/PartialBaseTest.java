@@ -3,6 +3,7 @@ package dev.millrace.aof;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.millrace.aof.base.PartialBase;
 import dev.millrace.aof.files.DiskFullException;
 import dev.millrace.aof.resync.BaseIdentity;
 import dev.millrace.aof.resync.BaseMismatchException;

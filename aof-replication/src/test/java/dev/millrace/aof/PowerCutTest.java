@@ -3,6 +3,9 @@ package dev.millrace.aof;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.millrace.aof.append.DirectWriter;
+import dev.millrace.aof.base.BaseDraft;
+import dev.millrace.aof.core.Recovery;
 import dev.millrace.aof.directory.TemporaryNames;
 import dev.millrace.aof.files.DiskFullException;
 import dev.millrace.aof.integrity.LogDamagedException;
@@ -144,12 +147,12 @@ class PowerCutTest {
   }
 
   private void requestOnly(LogFixture fixture, int chance) throws IOException {
-    LogWriter writer = fixture.writer.deferred;
+    DirectWriter writer = fixture.writer;
     switch (chance) {
-      case 0 -> writer.syncer().fsync();
-      case 1 -> writer.checkpoint(0);
+      case 0 -> writer.requestSync();
+      case 1 -> writer.requestCheckpoint(0);
       case 2 -> {
-        writer.roll(0);
+        writer.requestRoll(0);
         fixture.write(stream.add(TestStream.select(0)));
       }
       default -> {}

@@ -2,13 +2,14 @@ package dev.millrace.aof;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.aof.append.DirectWriter;
+import dev.millrace.aof.core.Pin;
 import dev.millrace.aof.files.ChannelDescriptor;
+import dev.millrace.aof.ledger.RetentionLimit;
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncPolicy;
 import dev.millrace.aof.resync.ResyncRequest;
 import dev.millrace.aof.resync.ResyncSources;
-import dev.millrace.aof.retention.Pin;
-import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.aof.transfer.ReplicaSocket;
 import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.aof.transfer.Transfer;

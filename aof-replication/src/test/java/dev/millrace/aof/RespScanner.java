@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /** A simple scanner for tests that finds the ends of RESP commands and transactions. */
-final class RespScanner implements StreamScanner {
+public final class RespScanner implements StreamScanner {
   @Override
   public long wholeUnitsEnd(MemorySegment bytes) {
     long at = 0;

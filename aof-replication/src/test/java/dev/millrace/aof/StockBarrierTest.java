@@ -2,6 +2,7 @@ package dev.millrace.aof;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.aof.base.BaseDraft;
 import dev.millrace.aof.format.Manifest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -25,10 +26,10 @@ class StockBarrierTest {
   @Test
   void shouldStopRedisFromLoadingAnAofWhoseManifestLacksASegment() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
-    fixture.writer.deferred.roll(0);
+    fixture.writer.requestRoll(0);
     assertThat(manifest(fixture.store)).doesNotContain("/");
 
-    fixture.writer.deferred.raiseBarrier();
+    fixture.writer.raiseBarrier();
     assertThat(manifest(fixture.store)).endsWith(Manifest.UNLISTED_LINE);
 
     fixture.writer.complete();
@@ -40,7 +41,7 @@ class StockBarrierTest {
     LogFixture fixture = LogFixture.threeSegments(stream);
     long misread = fixture.log.openSegmentStart();
     fixture.log.stockBarrier().misreadAt(misread);
-    fixture.writer.deferred.raiseBarrier();
+    fixture.writer.raiseBarrier();
     fixture.writer.roll(0);
     LogFixture next =
         new LogFixture(fixture.store.copy(), fixture.ledger.reopened(), LogFixture.OPTIONS);
@@ -56,11 +57,11 @@ class StockBarrierTest {
   @Test
   void aSegmentShouldBeMarkedAlsoIfItIsFlaggedAfterItsFirstWrite() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
-    fixture.writer.deferred.raiseBarrier();
+    fixture.writer.raiseBarrier();
     long misread = fixture.log.openSegmentStart();
 
     fixture.log.stockBarrier().misreadAt(misread);
-    fixture.writer.deferred.raiseBarrier();
+    fixture.writer.raiseBarrier();
 
     assertThat(manifest(fixture.store)).endsWith(Manifest.misreadLine(misread));
   }

@@ -10,18 +10,18 @@ import java.util.zip.CRC32C;
  * Generates random commands from a seed. Records all bytes, and the offset at which each command or
  * transaction ends.
  */
-final class TestStream {
+public final class TestStream {
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
   private final TreeSet<Long> boundaries = new TreeSet<>();
   private final java.util.random.RandomGenerator random;
   private int number;
 
-  TestStream(long seed) {
+  public TestStream(long seed) {
     this.random = new java.util.SplittableRandom(seed);
     boundaries.add(0L);
   }
 
-  static byte[] command(String... arguments) {
+  public static byte[] command(String... arguments) {
     StringBuilder text = new StringBuilder("*" + arguments.length + "\r\n");
     for (String argument : arguments) {
       text.append('$').append(argument.length()).append("\r\n").append(argument).append("\r\n");
@@ -29,11 +29,11 @@ final class TestStream {
     return text.toString().getBytes(StandardCharsets.ISO_8859_1);
   }
 
-  static byte[] select(int db) {
+  public static byte[] select(int db) {
     return command("SELECT", Integer.toString(db));
   }
 
-  static byte[] checksum(byte[] command) {
+  public static byte[] checksum(byte[] command) {
     CRC32C crc = new CRC32C();
     crc.update(command);
     return command("PING", "crc32c:%08x".formatted(crc.getValue()));
@@ -52,14 +52,14 @@ final class TestStream {
     return both.toByteArray();
   }
 
-  byte[] add(byte[] unit) {
+  public byte[] add(byte[] unit) {
     bytes.writeBytes(unit);
     boundaries.add((long) bytes.size());
     return unit;
   }
 
   /** Appends and returns a SET or, occasionally, a transaction of two commands. */
-  byte[] next() {
+  public byte[] next() {
     number++;
     String value = "v".repeat(random.nextInt(0, 120)) + number;
     byte[] set = command("SET", "key" + random.nextInt(50), value);
@@ -74,15 +74,15 @@ final class TestStream {
     return add(unit.toByteArray());
   }
 
-  long end() {
+  public long end() {
     return bytes.size();
   }
 
-  byte[] bytes() {
+  public byte[] bytes() {
     return bytes.toByteArray();
   }
 
-  byte[] bytes(long from, long to) {
+  public byte[] bytes(long from, long to) {
     return Arrays.copyOfRange(bytes.toByteArray(), (int) from, (int) to);
   }
 

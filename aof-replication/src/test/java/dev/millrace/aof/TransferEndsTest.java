@@ -2,9 +2,10 @@ package dev.millrace.aof;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.aof.core.Pin;
+import dev.millrace.aof.fetch.SegmentExport;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.format.TimeMark;
-import dev.millrace.aof.retention.Pin;
 import dev.millrace.aof.transfer.BaseDelivery;
 import dev.millrace.aof.transfer.BaseFile;
 import dev.millrace.aof.transfer.LinkCompression;

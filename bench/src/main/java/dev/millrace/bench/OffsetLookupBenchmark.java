@@ -2,7 +2,7 @@ package dev.millrace.bench;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.millrace.aof.SegmentSource;
+import dev.millrace.aof.read.SegmentSource;
 import dev.millrace.backlog.BacklogReader;
 import dev.millrace.engine.memory.Region;
 import java.io.IOException;

@@ -2,8 +2,8 @@ package dev.millrace.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.aof.ReplayTarget;
 import dev.millrace.aof.format.TimeMark;
+import dev.millrace.aof.read.ReplayTarget;
 import dev.millrace.engine.command.CommandRunner;
 import dev.millrace.engine.integration.Followers;
 import dev.millrace.engine.offline.KeySelection;

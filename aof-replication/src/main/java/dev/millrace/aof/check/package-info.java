@@ -1,6 +1,6 @@
 /**
- * Checks the files of an AOF that is not open, and tells what a crash has left from corruption. A
- * start and the tools share these rules.
+ * Tells intact files from corrupt ones, and from what a crash has left: in an open AOF ({@code
+ * FileChecks}), at a start, and for {@code millrace aof}.
  */
 @NullMarked
 package dev.millrace.aof.check;

@@ -2,7 +2,6 @@ package dev.millrace.aof.ledger;
 
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncEnd;
-import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.backlog.ReplicationHistory;
 
 /**

@@ -1,7 +1,6 @@
 package dev.millrace.aof.ledger;
 
 import dev.millrace.aof.files.SegmentStore;
-import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.backlog.ReplicationHistory;
 import java.util.ArrayList;
 import java.util.HashMap;

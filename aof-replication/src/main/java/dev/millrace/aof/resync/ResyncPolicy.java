@@ -1,8 +1,8 @@
 package dev.millrace.aof.resync;
 
+import dev.millrace.aof.ledger.RetentionLimit;
 import dev.millrace.aof.resync.ResyncDecision.Outcome;
 import dev.millrace.aof.resync.ResyncDecision.Rule;
-import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.backlog.OffsetRange;
 import dev.millrace.backlog.ReplicationId;
 import org.jspecify.annotations.Nullable;

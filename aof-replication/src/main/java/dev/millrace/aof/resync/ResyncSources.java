@@ -1,6 +1,6 @@
 package dev.millrace.aof.resync;
 
-import dev.millrace.aof.retention.RetentionLimit;
+import dev.millrace.aof.ledger.RetentionLimit;
 import dev.millrace.backlog.OffsetRange;
 import dev.millrace.backlog.ReplicationHistory;
 import org.jspecify.annotations.Nullable;

@@ -4,7 +4,7 @@ package dev.millrace.aof.retention;
  * Protects the AOF segments that a replica still needs, even beyond the retention size or time. The
  * segments are still deleted if disk space runs low.
  *
- * <p>Unlike a {@link Pin}, a claim can expire. For example, with a retention size of 1 GB, it
+ * <p>Unlike a {@code Pin}, a claim can expire. For example, with a retention size of 1 GB, it
  * expires when 1 GB has been written since the replica disconnected.
  *
  * @param offset the replica's acknowledged offset; the replica needs everything after it

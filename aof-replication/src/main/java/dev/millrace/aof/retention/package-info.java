@@ -1,7 +1,4 @@
-/**
- * Classes that protect AOF segments from deletion while replicas or other readers need them (law
- * L3). Also defines the retention limits, some of which override that protection.
- */
+/** Decides which segments and bases are deleted, and when (law L3); start at {@code Retention}. */
 @NullMarked
 package dev.millrace.aof.retention;
 

@@ -1,11 +1,11 @@
 package dev.millrace.aof.transfer;
 
-import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.FileExport;
-import dev.millrace.aof.SegmentPiece;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.core.BaseInfo;
+import dev.millrace.aof.core.Pin;
 import dev.millrace.aof.files.SegmentFile;
-import dev.millrace.aof.retention.Pin;
+import dev.millrace.aof.read.FileExport;
+import dev.millrace.aof.read.SegmentPiece;
 import dev.millrace.backlog.Check;
 import java.io.IOException;
 import java.util.List;

@@ -1,12 +1,12 @@
 package dev.millrace.aof.transfer;
 
-import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.core.BaseInfo;
+import dev.millrace.aof.core.Pin;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.resync.BaseIdentity;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.resync.BaseTrailer;
-import dev.millrace.aof.retention.Pin;
 import dev.millrace.backlog.ReplicationId;
 import java.io.IOException;
 import java.util.Objects;

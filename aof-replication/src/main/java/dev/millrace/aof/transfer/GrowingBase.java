@@ -1,8 +1,8 @@
 package dev.millrace.aof.transfer;
 
-import dev.millrace.aof.BaseDraft;
-import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.base.BaseDraft;
+import dev.millrace.aof.core.BaseInfo;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.resync.BaseIdentity;
 import dev.millrace.backlog.ReplicationId;

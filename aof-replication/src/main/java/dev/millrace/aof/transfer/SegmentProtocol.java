@@ -1,6 +1,6 @@
 package dev.millrace.aof.transfer;
 
-import dev.millrace.aof.SegmentOffer;
+import dev.millrace.aof.fetch.SegmentOffer;
 import dev.millrace.aof.format.TimeMark;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;

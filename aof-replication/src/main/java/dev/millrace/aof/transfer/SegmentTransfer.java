@@ -1,11 +1,11 @@
 package dev.millrace.aof.transfer;
 
-import dev.millrace.aof.FileExport;
-import dev.millrace.aof.SegmentExport;
-import dev.millrace.aof.SegmentPiece;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.fetch.SegmentExport;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.TimeMark;
+import dev.millrace.aof.read.FileExport;
+import dev.millrace.aof.read.SegmentPiece;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;

@@ -1,8 +1,8 @@
 package dev.millrace.aof.transfer;
 
-import dev.millrace.aof.SegmentPiece;
-import dev.millrace.aof.SegmentSource;
 import dev.millrace.aof.directory.StoredFrames;
+import dev.millrace.aof.read.SegmentPiece;
+import dev.millrace.aof.read.SegmentSource;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.BacklogReader;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package dev.millrace.aof.transfer;
 
-import dev.millrace.aof.SegmentSource;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.core.Pin;
 import dev.millrace.aof.files.FileErrors;
-import dev.millrace.aof.retention.Pin;
+import dev.millrace.aof.read.SegmentSource;
 import dev.millrace.aof.zstd.Envelope;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.BacklogReader;

@@ -1,8 +1,8 @@
 package dev.millrace.aof.transfer;
 
-import dev.millrace.aof.SegmentPiece;
 import dev.millrace.aof.directory.StoredFrames;
 import dev.millrace.aof.files.SegmentFile;
+import dev.millrace.aof.read.SegmentPiece;
 import dev.millrace.aof.zstd.Envelope;
 import dev.millrace.aof.zstd.FrameEncoder;
 import java.io.EOFException;

@@ -1,6 +1,5 @@
 package dev.millrace.aof.transfer;
 
-import dev.millrace.aof.RateLimit;
 import dev.millrace.backlog.Environment;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;

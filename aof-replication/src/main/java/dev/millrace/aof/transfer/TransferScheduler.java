@@ -1,6 +1,5 @@
 package dev.millrace.aof.transfer;
 
-import dev.millrace.aof.ThreadPriority;
 import dev.millrace.backlog.Environment;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;

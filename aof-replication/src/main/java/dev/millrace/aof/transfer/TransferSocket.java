@@ -1,8 +1,8 @@
 package dev.millrace.aof.transfer;
 
-import dev.millrace.aof.SegmentPiece;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.Sendfile;
+import dev.millrace.aof.read.SegmentPiece;
 import dev.millrace.backlog.Environment;
 import java.io.IOException;
 import java.nio.ByteBuffer;

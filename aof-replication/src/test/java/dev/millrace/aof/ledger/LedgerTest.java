@@ -9,7 +9,6 @@ import dev.millrace.aof.resync.ResyncEntry;
 import dev.millrace.aof.resync.ResyncPolicy;
 import dev.millrace.aof.resync.ResyncRequest;
 import dev.millrace.aof.resync.ResyncSources;
-import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.backlog.Check;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.OffsetRange;

@@ -2,7 +2,7 @@ package dev.millrace.aof.resync;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.aof.retention.RetentionLimit;
+import dev.millrace.aof.ledger.RetentionLimit;
 import dev.millrace.backlog.OffsetRange;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;

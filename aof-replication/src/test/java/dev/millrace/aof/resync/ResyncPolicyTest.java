@@ -2,9 +2,9 @@ package dev.millrace.aof.resync;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.aof.ledger.RetentionLimit;
 import dev.millrace.aof.resync.ResyncDecision.Outcome;
 import dev.millrace.aof.resync.ResyncDecision.Rule;
-import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.backlog.OffsetRange;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;

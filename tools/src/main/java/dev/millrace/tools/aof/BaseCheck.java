@@ -1,9 +1,9 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.BaseInfo;
+import dev.millrace.aof.check.LogInspector.Finding;
+import dev.millrace.aof.core.BaseInfo;
 import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.aof.ledger.LedgerState;
-import dev.millrace.aof.repair.LogInspector.Finding;
 import dev.millrace.aof.zstd.UndecodableException;
 import dev.millrace.engine.snapshot.RdbFormatException;
 import dev.millrace.engine.snapshot.RdbReader;

@@ -1,10 +1,10 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.LogOptions;
-import dev.millrace.aof.ReplayTarget;
+import dev.millrace.aof.core.LogOptions;
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.TimeMark;
+import dev.millrace.aof.read.ReplayTarget;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.snapshot.RdbReader;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.ReplayTarget;
 import dev.millrace.aof.format.TimeSpan;
+import dev.millrace.aof.read.ReplayTarget;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.tools.bucket.Contents;
 import dev.millrace.tools.bucket.Downloads;

@@ -1,9 +1,9 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.BackupIndex;
-import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.ReplayTarget;
+import dev.millrace.aof.check.LogInspector;
 import dev.millrace.aof.check.TailCheck;
+import dev.millrace.aof.core.BaseInfo;
+import dev.millrace.aof.directory.BackupIndex;
 import dev.millrace.aof.directory.SegmentFiles;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.SegmentFile;
@@ -17,8 +17,8 @@ import dev.millrace.aof.format.TimeSpan;
 import dev.millrace.aof.integrity.Checksum;
 import dev.millrace.aof.integrity.SuspectCommands;
 import dev.millrace.aof.ledger.LedgerState;
-import dev.millrace.aof.repair.LogInspector;
-import dev.millrace.aof.retention.RetentionLimit;
+import dev.millrace.aof.ledger.RetentionLimit;
+import dev.millrace.aof.read.ReplayTarget;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.recovery.UnitScanner;

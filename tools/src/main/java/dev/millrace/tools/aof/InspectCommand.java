@@ -1,12 +1,12 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.SegmentInfo;
+import dev.millrace.aof.check.LogInspector;
+import dev.millrace.aof.core.BaseInfo;
+import dev.millrace.aof.core.SegmentInfo;
 import dev.millrace.aof.format.CutName;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.TimeSpan;
 import dev.millrace.aof.ledger.LedgerRecord;
-import dev.millrace.aof.repair.LogInspector;
 import dev.millrace.aof.resync.ResyncEnd;
 import dev.millrace.aof.resync.ResyncEntry;
 import dev.millrace.backlog.ReplicationHistory;

@@ -1,6 +1,6 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.BackupIndex;
+import dev.millrace.aof.directory.BackupIndex;
 import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.format.SegmentName;
 import java.io.Closeable;

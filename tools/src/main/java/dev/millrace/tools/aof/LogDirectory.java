@@ -1,13 +1,13 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.LogOptions;
+import dev.millrace.aof.check.LogInspector;
+import dev.millrace.aof.core.LogOptions;
 import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.ledger.CorruptLedgerException;
 import dev.millrace.aof.ledger.LedgerRecord;
-import dev.millrace.aof.repair.LogInspector;
 import dev.millrace.engine.recovery.UnitScanner;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;

@@ -1,10 +1,10 @@
 package dev.millrace.tools.aof;
 
+import dev.millrace.aof.check.LogInspector;
+import dev.millrace.aof.check.LogTruncation;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.ledger.Ledger;
 import dev.millrace.aof.ledger.LedgerRecord;
-import dev.millrace.aof.repair.LogInspector;
-import dev.millrace.aof.repair.LogTruncation;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.tools.resp.Address;

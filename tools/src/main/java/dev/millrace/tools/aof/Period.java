@@ -1,8 +1,8 @@
 package dev.millrace.tools.aof;
 
+import dev.millrace.aof.check.LogInspector;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.TimeMark;
-import dev.millrace.aof.repair.LogInspector;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Iterator;

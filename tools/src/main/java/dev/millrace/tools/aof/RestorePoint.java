@@ -1,8 +1,8 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.ReplayTarget;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.TimeMark;
+import dev.millrace.aof.read.ReplayTarget;
 import dev.millrace.engine.offline.KeySelection;
 import dev.millrace.engine.offline.PastKeys;
 import dev.millrace.engine.offline.PastStream;

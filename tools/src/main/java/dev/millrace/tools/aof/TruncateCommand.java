@@ -1,9 +1,9 @@
 package dev.millrace.tools.aof;
 
+import dev.millrace.aof.check.LogTruncation;
 import dev.millrace.aof.files.DirectoryLock;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.ShellWord;
-import dev.millrace.aof.repair.LogTruncation;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.recovery.UnitScanner;
 import dev.millrace.tools.store.DirectoryOwner;

@@ -1,12 +1,12 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.BaseInfo;
+import dev.millrace.aof.check.LogInspector;
+import dev.millrace.aof.check.LogInspector.Finding;
+import dev.millrace.aof.check.LogInspector.SegmentReport;
+import dev.millrace.aof.core.BaseInfo;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.ShellWord;
-import dev.millrace.aof.repair.LogInspector;
-import dev.millrace.aof.repair.LogInspector.Finding;
-import dev.millrace.aof.repair.LogInspector.SegmentReport;
 import dev.millrace.tools.terminal.Work;
 import java.io.IOException;
 import java.io.PrintWriter;

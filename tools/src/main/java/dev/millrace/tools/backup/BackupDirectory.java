@@ -1,6 +1,6 @@
 package dev.millrace.tools.backup;
 
-import dev.millrace.aof.BackupIndex;
+import dev.millrace.aof.directory.BackupIndex;
 import dev.millrace.aof.files.BackupMark;
 import dev.millrace.aof.files.DirectoryLock;
 import dev.millrace.aof.files.FileErrors;

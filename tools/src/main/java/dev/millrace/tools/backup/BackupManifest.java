@@ -2,7 +2,7 @@ package dev.millrace.tools.backup;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import dev.millrace.aof.LogOptions;
+import dev.millrace.aof.core.LogOptions;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;

@@ -1,6 +1,6 @@
 package dev.millrace.tools.backup;
 
-import dev.millrace.aof.PartialBase;
+import dev.millrace.aof.base.PartialBase;
 import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.resync.BaseMismatchException;
 import dev.millrace.aof.resync.BasePart;

@@ -1,6 +1,6 @@
 package dev.millrace.tools.bucket;
 
-import dev.millrace.aof.BackupIndex;
+import dev.millrace.aof.directory.BackupIndex;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.integrity.Checksum;
 import dev.millrace.aof.zstd.ByteSource;

@@ -3,7 +3,7 @@ package dev.millrace.tools.aof;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.aof.BaseInfo;
+import dev.millrace.aof.core.BaseInfo;
 import dev.millrace.aof.ledger.LedgerRecord;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,9 +1,9 @@
 package dev.millrace.engine.changes;
 
-import dev.millrace.aof.SegmentInfo;
-import dev.millrace.aof.SegmentPiece;
-import dev.millrace.aof.SegmentSource;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.core.SegmentInfo;
+import dev.millrace.aof.read.SegmentPiece;
+import dev.millrace.aof.read.SegmentSource;
 import dev.millrace.backlog.OffsetRange;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandTable;

@@ -1,7 +1,7 @@
 package dev.millrace.engine.changes;
 
-import dev.millrace.aof.FsyncPolicy;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.core.FsyncPolicy;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.command.MigrationLabel;
 import dev.millrace.engine.protocol.Request;

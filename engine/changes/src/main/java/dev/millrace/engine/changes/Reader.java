@@ -1,10 +1,10 @@
 package dev.millrace.engine.changes;
 
 import com.sun.management.OperatingSystemMXBean;
-import dev.millrace.aof.FsyncPolicy;
-import dev.millrace.aof.RateLimit;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.core.FsyncPolicy;
 import dev.millrace.aof.files.FileErrors;
+import dev.millrace.aof.transfer.RateLimit;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;

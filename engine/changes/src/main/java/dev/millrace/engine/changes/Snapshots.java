@@ -4,11 +4,11 @@ import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.ThreadPriority;
+import dev.millrace.aof.core.BaseInfo;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.Volume;
+import dev.millrace.aof.transfer.ThreadPriority;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.changes.StreamState.Origin;
 import dev.millrace.engine.plugin.PluginContext;

@@ -1,6 +1,6 @@
 package dev.millrace.engine.snapshot;
 
-import dev.millrace.aof.RateLimit;
+import dev.millrace.aof.transfer.RateLimit;
 import dev.millrace.backlog.Environment;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;

@@ -1,9 +1,9 @@
 package dev.millrace.engine.snapshot;
 
-import dev.millrace.aof.RateLimit;
-import dev.millrace.aof.ThreadPriority;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.TemporaryFile;
+import dev.millrace.aof.transfer.RateLimit;
+import dev.millrace.aof.transfer.ThreadPriority;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.snapshot.SnapshotOutcome.Result;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package dev.millrace.engine.pipeline;
 
-import dev.millrace.aof.JournalControl;
-import dev.millrace.aof.StockBarrier;
+import dev.millrace.aof.append.JournalControl;
+import dev.millrace.aof.core.StockBarrier;
 import dev.millrace.aof.integrity.CommandChecksum;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.Check;

@@ -1,7 +1,7 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.BaseDraft;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.base.BaseDraft;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;

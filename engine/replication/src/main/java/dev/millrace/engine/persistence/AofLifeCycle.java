@@ -1,11 +1,11 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.FsyncPolicy;
-import dev.millrace.aof.Journal;
-import dev.millrace.aof.JournalControl;
-import dev.millrace.aof.JournalState;
-import dev.millrace.aof.LogOptions;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.append.Journal;
+import dev.millrace.aof.append.JournalControl;
+import dev.millrace.aof.append.JournalState;
+import dev.millrace.aof.core.FsyncPolicy;
+import dev.millrace.aof.core.LogOptions;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.Check;
 import dev.millrace.backlog.Hold;

@@ -1,9 +1,9 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.FsyncPolicy;
-import dev.millrace.aof.LogOptions;
-import dev.millrace.aof.RecoveryOptions;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.core.FsyncPolicy;
+import dev.millrace.aof.core.LogOptions;
+import dev.millrace.aof.start.RecoveryOptions;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.NumberDirective;

@@ -1,10 +1,10 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.RateLimit;
-import dev.millrace.aof.SegmentCompression;
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.ThreadPriority;
+import dev.millrace.aof.compression.SegmentCompression;
 import dev.millrace.aof.files.FileErrors;
+import dev.millrace.aof.transfer.RateLimit;
+import dev.millrace.aof.transfer.ThreadPriority;
 import dev.millrace.backlog.Cooldown;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.config.PersistenceSettings;

@@ -1,6 +1,6 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.BaseInfo;
+import dev.millrace.aof.core.BaseInfo;
 import dev.millrace.backlog.Cooldown;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.ReplicaCondition;

@@ -1,10 +1,10 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.BaseDraft;
-import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.base.BaseDraft;
+import dev.millrace.aof.core.BaseInfo;
+import dev.millrace.aof.core.Pin;
 import dev.millrace.aof.files.DiskFullException;
-import dev.millrace.aof.retention.Pin;
 import dev.millrace.aof.transfer.GrowingBase;
 import dev.millrace.backlog.Check;
 import dev.millrace.backlog.ReplicationHistory;

@@ -1,15 +1,15 @@
 package dev.millrace.engine.persistence;
 
 import com.lmax.disruptor.EventHandler;
-import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.DurableListener;
-import dev.millrace.aof.FailureListener;
-import dev.millrace.aof.Journal;
-import dev.millrace.aof.JournalControl;
-import dev.millrace.aof.JournalState;
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.SpareFiles;
+import dev.millrace.aof.append.DurableListener;
+import dev.millrace.aof.append.FailureListener;
+import dev.millrace.aof.append.Journal;
+import dev.millrace.aof.append.JournalControl;
+import dev.millrace.aof.append.JournalState;
+import dev.millrace.aof.core.BaseInfo;
 import dev.millrace.aof.format.Manifest;
+import dev.millrace.aof.retention.SpareFiles;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.Pace;

@@ -1,8 +1,8 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.FsyncTimes;
-import dev.millrace.aof.Journal;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.append.Journal;
+import dev.millrace.aof.core.FsyncTimes;
 import dev.millrace.backlog.Cooldown;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.admin.info.DiskStatus;

@@ -1,6 +1,6 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.BaseDraft;
+import dev.millrace.aof.base.BaseDraft;
 import dev.millrace.engine.snapshot.SnapshotStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,8 +1,8 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.FailureListener;
-import dev.millrace.aof.FsyncPolicy;
-import dev.millrace.aof.JournalState;
+import dev.millrace.aof.append.FailureListener;
+import dev.millrace.aof.append.JournalState;
+import dev.millrace.aof.core.FsyncPolicy;
 import dev.millrace.engine.config.PersistenceSettings;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;

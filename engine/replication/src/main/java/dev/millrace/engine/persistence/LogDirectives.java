@@ -1,8 +1,8 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.JournalControl;
-import dev.millrace.aof.LogOptions;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.append.JournalControl;
+import dev.millrace.aof.core.LogOptions;
 import dev.millrace.aof.files.DirectoryInUseException;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.config.ConfigException;

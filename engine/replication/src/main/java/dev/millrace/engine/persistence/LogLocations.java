@@ -1,8 +1,8 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.LogForReplicas;
-import dev.millrace.aof.LogOptions;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.core.LogOptions;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;

@@ -1,8 +1,8 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.FileChecks;
-import dev.millrace.aof.Scrub;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.check.FileChecks;
+import dev.millrace.aof.check.Scrub;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.admin.OffExecutor;
 import dev.millrace.engine.pipeline.Periodic;

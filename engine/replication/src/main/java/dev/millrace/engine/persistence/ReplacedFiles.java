@@ -1,8 +1,8 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.SpareFiles;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.WholeFile;
+import dev.millrace.aof.retention.SpareFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

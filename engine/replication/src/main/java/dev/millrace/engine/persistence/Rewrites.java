@@ -1,7 +1,7 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.core.BaseInfo;
 import dev.millrace.engine.config.PersistenceSettings;
 import dev.millrace.engine.core.CatchUp;
 import dev.millrace.engine.pipeline.Slice;

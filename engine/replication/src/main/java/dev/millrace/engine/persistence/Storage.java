@@ -1,7 +1,7 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.JournalState;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.append.JournalState;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.StreamBounds;
 import dev.millrace.engine.admin.BackgroundThread;

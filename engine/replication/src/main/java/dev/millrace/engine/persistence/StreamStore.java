@@ -1,9 +1,9 @@
 package dev.millrace.engine.persistence;
 
 import com.lmax.disruptor.EventHandler;
-import dev.millrace.aof.DurableListener;
-import dev.millrace.aof.JournalControl;
-import dev.millrace.aof.JournalState;
+import dev.millrace.aof.append.DurableListener;
+import dev.millrace.aof.append.JournalControl;
+import dev.millrace.aof.append.JournalState;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.Pace;

@@ -1,7 +1,7 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.SegmentImport;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.fetch.SegmentImport;
 import dev.millrace.aof.files.DiskStep;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.TimeMark;

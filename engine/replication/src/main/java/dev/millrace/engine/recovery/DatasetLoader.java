@@ -1,7 +1,7 @@
 package dev.millrace.engine.recovery;
 
-import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.core.BaseInfo;
 import dev.millrace.aof.zstd.UndecodableException;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.command.CommandError;

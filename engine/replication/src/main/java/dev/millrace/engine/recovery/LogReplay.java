@@ -1,8 +1,8 @@
 package dev.millrace.engine.recovery;
 
-import dev.millrace.aof.ReplayTarget;
-import dev.millrace.aof.StockBarrier;
+import dev.millrace.aof.core.StockBarrier;
 import dev.millrace.aof.format.Manifest;
+import dev.millrace.aof.read.ReplayTarget;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;

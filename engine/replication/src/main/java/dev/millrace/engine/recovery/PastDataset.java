@@ -1,8 +1,8 @@
 package dev.millrace.engine.recovery;
 
-import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.ReplayTarget;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.core.BaseInfo;
+import dev.millrace.aof.read.ReplayTarget;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.CommandTable;

@@ -1,10 +1,10 @@
 package dev.millrace.engine.replication;
 
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.ledger.RetentionLimit;
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncPolicy;
 import dev.millrace.aof.resync.ResyncSources;
-import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.engine.admin.info.InfoWriter;
 import java.util.List;
 import java.util.function.BooleanSupplier;

@@ -1,13 +1,13 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.core.BaseInfo;
+import dev.millrace.aof.core.Pin;
 import dev.millrace.aof.resync.BaseIdentity;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.resync.ResumePolicy;
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncSources;
-import dev.millrace.aof.retention.Pin;
 import dev.millrace.aof.transfer.BaseFile;
 import dev.millrace.aof.transfer.GrowingBase;
 import dev.millrace.aof.transfer.ReplicationCounters;

@@ -1,8 +1,8 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.BoundaryScan;
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.retention.Pin;
+import dev.millrace.aof.core.Pin;
+import dev.millrace.aof.read.BoundaryScan;
 import dev.millrace.aof.transfer.TransferThreads;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.BacklogReader;

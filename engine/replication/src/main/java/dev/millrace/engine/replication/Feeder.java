@@ -1,7 +1,7 @@
 package dev.millrace.engine.replication;
 
 import com.lmax.disruptor.EventHandler;
-import dev.millrace.aof.JournalControl;
+import dev.millrace.aof.append.JournalControl;
 import dev.millrace.backlog.Pace;
 import dev.millrace.backlog.StreamEvent;
 import dev.millrace.engine.pipeline.ReplyOrder;

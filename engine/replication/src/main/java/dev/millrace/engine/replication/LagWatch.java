@@ -1,7 +1,7 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.SegmentInfo;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.core.SegmentInfo;
 import dev.millrace.aof.resync.ResyncPolicy;
 import dev.millrace.aof.retention.Claim;
 import dev.millrace.aof.retention.Headroom;

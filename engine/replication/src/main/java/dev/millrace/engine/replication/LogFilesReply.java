@@ -1,8 +1,8 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.SegmentInfo;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.core.BaseInfo;
+import dev.millrace.aof.core.SegmentInfo;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.List;
 

@@ -1,9 +1,9 @@
 package dev.millrace.engine.replication;
 
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.core.Pin;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.SegmentFile;
-import dev.millrace.aof.retention.Pin;
 import dev.millrace.aof.transfer.BaseFile;
 import dev.millrace.aof.transfer.TransferThreads;
 import dev.millrace.engine.persistence.Bases;

@@ -1,7 +1,7 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.JournalControl;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.append.JournalControl;
 import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.backlog.Cooldown;
 import dev.millrace.backlog.Environment;

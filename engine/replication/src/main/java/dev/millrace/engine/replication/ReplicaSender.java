@@ -1,7 +1,7 @@
 package dev.millrace.engine.replication;
 
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.retention.Pin;
+import dev.millrace.aof.core.Pin;
 import dev.millrace.aof.transfer.BaseDelivery;
 import dev.millrace.aof.transfer.BaseFile;
 import dev.millrace.aof.transfer.LinkCompression;

@@ -1,12 +1,12 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.JournalControl;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.append.JournalControl;
+import dev.millrace.aof.ledger.RetentionLimit;
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncPolicy;
 import dev.millrace.aof.resync.ResyncRequest;
 import dev.millrace.aof.resync.ResyncSources;
-import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.aof.transfer.BaseFile;
 import dev.millrace.aof.transfer.GrowingBase;
 import dev.millrace.backlog.ReplicationId;

@@ -1,8 +1,8 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.SegmentExport;
-import dev.millrace.aof.SegmentOffer;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.fetch.SegmentExport;
+import dev.millrace.aof.fetch.SegmentOffer;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.transfer.BaseExport;
 import dev.millrace.aof.transfer.BaseOffer;

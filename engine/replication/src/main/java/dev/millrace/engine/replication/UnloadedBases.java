@@ -1,6 +1,6 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.BaseInfo;
+import dev.millrace.aof.core.BaseInfo;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.retention.BaseClaim;
 import dev.millrace.aof.retention.Claim;

@@ -2,11 +2,11 @@ package dev.millrace.engine.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.aof.ledger.RetentionLimit;
 import dev.millrace.aof.resync.ResyncDecision.Rule;
 import dev.millrace.aof.resync.ResyncPolicy;
 import dev.millrace.aof.resync.ResyncSources;
 import dev.millrace.aof.retention.Headroom;
-import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.backlog.OffsetRange;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;

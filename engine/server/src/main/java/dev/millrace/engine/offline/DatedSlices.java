@@ -1,7 +1,7 @@
 package dev.millrace.engine.offline;
 
-import dev.millrace.aof.ReplayTarget;
 import dev.millrace.aof.format.TimeMark;
+import dev.millrace.aof.read.ReplayTarget;
 import dev.millrace.engine.recovery.ReplayClock;
 import dev.millrace.engine.recovery.ReplayTimes;
 import dev.millrace.engine.recovery.UnitScanner;

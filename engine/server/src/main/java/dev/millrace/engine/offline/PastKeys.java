@@ -1,6 +1,6 @@
 package dev.millrace.engine.offline;
 
-import dev.millrace.aof.ReplayTarget;
+import dev.millrace.aof.read.ReplayTarget;
 import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.command.CopyMarks;
 import dev.millrace.engine.core.Dataset;

@@ -1,6 +1,6 @@
 package dev.millrace.engine.offline;
 
-import dev.millrace.aof.ReplayTarget;
+import dev.millrace.aof.read.ReplayTarget;
 import dev.millrace.engine.recovery.ReplayTimes;
 import java.io.IOException;
 import java.nio.file.Path;

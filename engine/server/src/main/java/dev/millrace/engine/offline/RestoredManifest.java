@@ -1,7 +1,7 @@
 package dev.millrace.engine.offline;
 
-import dev.millrace.aof.StockBarrier;
 import dev.millrace.aof.check.TailCheck;
+import dev.millrace.aof.core.StockBarrier;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;

@@ -1,6 +1,6 @@
 package dev.millrace.engine.offline;
 
-import dev.millrace.aof.ReplayTarget;
+import dev.millrace.aof.read.ReplayTarget;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.following.stream.StreamDecoder;

@@ -1,8 +1,8 @@
 package dev.millrace.engine.server;
 
-import dev.millrace.aof.DurableListener;
-import dev.millrace.aof.JournalControl;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.append.DurableListener;
+import dev.millrace.aof.append.JournalControl;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Core;

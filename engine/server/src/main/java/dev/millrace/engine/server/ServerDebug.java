@@ -1,6 +1,6 @@
 package dev.millrace.engine.server;
 
-import dev.millrace.aof.JournalControl;
+import dev.millrace.aof.append.JournalControl;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;

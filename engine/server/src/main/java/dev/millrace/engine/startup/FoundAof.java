@@ -1,12 +1,12 @@
 package dev.millrace.engine.startup;
 
+import dev.millrace.aof.check.LogInspector;
 import dev.millrace.aof.directory.LogFiles;
 import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.aof.ledger.LedgerState;
-import dev.millrace.aof.repair.LogInspector;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.persistence.AbandonedMark;

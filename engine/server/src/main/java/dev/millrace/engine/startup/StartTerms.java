@@ -1,7 +1,7 @@
 package dev.millrace.engine.startup;
 
-import dev.millrace.aof.RecoveryOptions;
 import dev.millrace.aof.files.WholeFile;
+import dev.millrace.aof.start.RecoveryOptions;
 import dev.millrace.engine.config.Config;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

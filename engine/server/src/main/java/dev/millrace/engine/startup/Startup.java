@@ -1,9 +1,9 @@
 package dev.millrace.engine.startup;
 
-import dev.millrace.aof.BaseDraft;
-import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.Recovery;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.base.BaseDraft;
+import dev.millrace.aof.core.BaseInfo;
+import dev.millrace.aof.core.Recovery;
 import dev.millrace.aof.files.BackupMark;
 import dev.millrace.aof.files.DirectoryLock;
 import dev.millrace.aof.integrity.AnnotatedLogException;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.millrace.aof.BaseDraft;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.base.BaseDraft;
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.engine.plugin.Plugin;
 import dev.millrace.engine.plugin.PluginContext;

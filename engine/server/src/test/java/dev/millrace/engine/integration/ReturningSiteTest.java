@@ -3,7 +3,7 @@ package dev.millrace.engine.integration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.millrace.aof.ThreadPriority;
+import dev.millrace.aof.transfer.ThreadPriority;
 import dev.millrace.engine.testing.Certificates;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.LiveServer;

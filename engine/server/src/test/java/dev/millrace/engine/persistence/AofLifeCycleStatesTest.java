@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.millrace.aof.BaseDraft;
-import dev.millrace.aof.JournalState;
 import dev.millrace.aof.LogForReplicas;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.append.JournalState;
+import dev.millrace.aof.base.BaseDraft;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;

@@ -3,8 +3,8 @@ package dev.millrace.engine.persistence;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.JournalState;
+import dev.millrace.aof.append.JournalState;
+import dev.millrace.aof.core.BaseInfo;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.core.DatasetFixture;

@@ -2,7 +2,7 @@ package dev.millrace.engine.persistence;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.aof.JournalControl;
+import dev.millrace.aof.append.JournalControl;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;

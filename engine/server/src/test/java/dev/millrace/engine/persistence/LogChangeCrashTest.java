@@ -3,10 +3,10 @@ package dev.millrace.engine.persistence;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.millrace.aof.BaseDraft;
-import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.LogCut;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.base.BaseDraft;
+import dev.millrace.aof.core.BaseInfo;
+import dev.millrace.aof.start.LogCut;
 import dev.millrace.backlog.DivergencePoint;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.config.Config;

@@ -3,8 +3,8 @@ package dev.millrace.engine.persistence;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.millrace.aof.BaseDraft;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.base.BaseDraft;
 import dev.millrace.engine.plugin.Plugin;
 import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.plugin.Plugins;

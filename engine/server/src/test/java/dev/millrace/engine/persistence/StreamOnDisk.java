@@ -2,10 +2,10 @@ package dev.millrace.engine.persistence;
 
 import static org.awaitility.Awaitility.await;
 
-import dev.millrace.aof.BaseDraft;
-import dev.millrace.aof.JournalControl;
 import dev.millrace.aof.LogForReplicas;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.append.JournalControl;
+import dev.millrace.aof.base.BaseDraft;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.Pace;

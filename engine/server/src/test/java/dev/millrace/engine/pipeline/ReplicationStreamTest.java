@@ -2,7 +2,7 @@ package dev.millrace.engine.pipeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.aof.JournalControl;
+import dev.millrace.aof.append.JournalControl;
 import dev.millrace.aof.integrity.CommandChecksum;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.BacklogReader;

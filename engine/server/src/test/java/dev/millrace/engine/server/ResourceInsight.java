@@ -2,9 +2,9 @@ package dev.millrace.engine.server;
 
 import static dev.millrace.engine.server.Insight.get;
 
-import dev.millrace.aof.Journal;
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.retention.Pin;
+import dev.millrace.aof.append.Journal;
+import dev.millrace.aof.core.Pin;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.Hold;
 import dev.millrace.engine.net.NetworkServer;

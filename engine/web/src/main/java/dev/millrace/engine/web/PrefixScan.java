@@ -1,10 +1,10 @@
 package dev.millrace.engine.web;
 
-import dev.millrace.aof.SegmentPiece;
-import dev.millrace.aof.SegmentSource;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.format.TimeSearch.Crossing;
+import dev.millrace.aof.read.SegmentPiece;
+import dev.millrace.aof.read.SegmentSource;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.offline.StreamWrites;
 import dev.millrace.engine.offline.WritesByPrefix;

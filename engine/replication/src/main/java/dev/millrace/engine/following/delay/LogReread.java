@@ -1,9 +1,9 @@
 package dev.millrace.engine.following.delay;
 
-import dev.millrace.aof.SegmentPiece;
-import dev.millrace.aof.SegmentSource;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.files.FileErrors;
+import dev.millrace.aof.read.SegmentPiece;
+import dev.millrace.aof.read.SegmentSource;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.stream.StreamPipe;

@@ -1,15 +1,15 @@
 package dev.millrace.engine.following.history;
 
-import dev.millrace.aof.SegmentImport;
-import dev.millrace.aof.SegmentOffer;
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.ThreadPriority;
+import dev.millrace.aof.fetch.SegmentImport;
+import dev.millrace.aof.fetch.SegmentOffer;
 import dev.millrace.aof.files.DiskStep;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.TimeMark;
-import dev.millrace.aof.retention.RetentionLimit;
+import dev.millrace.aof.ledger.RetentionLimit;
 import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.aof.transfer.SegmentProtocol;
+import dev.millrace.aof.transfer.ThreadPriority;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.config.ReplicaOf;

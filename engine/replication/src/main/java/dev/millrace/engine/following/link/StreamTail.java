@@ -1,8 +1,8 @@
 package dev.millrace.engine.following.link;
 
-import dev.millrace.aof.SegmentPiece;
-import dev.millrace.aof.SegmentSource;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.read.SegmentPiece;
+import dev.millrace.aof.read.SegmentSource;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.pipeline.NeutralCommands;

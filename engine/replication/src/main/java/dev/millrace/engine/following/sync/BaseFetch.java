@@ -1,9 +1,9 @@
 package dev.millrace.engine.following.sync;
 
-import dev.millrace.aof.BaseDraft;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.base.BaseDraft;
+import dev.millrace.aof.core.Pin;
 import dev.millrace.aof.files.FileErrors;
-import dev.millrace.aof.retention.Pin;
 import dev.millrace.aof.transfer.BaseOffer;
 import dev.millrace.aof.transfer.SegmentProtocol;
 import dev.millrace.backlog.Environment;

@@ -1,7 +1,7 @@
 package dev.millrace.engine.following.sync;
 
-import dev.millrace.aof.BaseDraft;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.base.BaseDraft;
 import dev.millrace.aof.files.ScratchFile;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.persistence.ChannelCopy;

@@ -1,8 +1,8 @@
 package dev.millrace.engine.following.sync;
 
-import dev.millrace.aof.JournalState;
-import dev.millrace.aof.PartialBase;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.append.JournalState;
+import dev.millrace.aof.base.PartialBase;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.resync.BaseIdentity;
 import dev.millrace.aof.resync.BasePart;

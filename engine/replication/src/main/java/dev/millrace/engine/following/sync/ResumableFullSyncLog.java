@@ -1,8 +1,8 @@
 package dev.millrace.engine.following.sync;
 
-import dev.millrace.aof.BaseDraft;
-import dev.millrace.aof.PartialBase;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.base.BaseDraft;
+import dev.millrace.aof.base.PartialBase;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.resync.BaseTrailer;
 import dev.millrace.backlog.ReplicationHistory;

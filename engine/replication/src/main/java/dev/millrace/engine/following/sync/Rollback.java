@@ -1,9 +1,9 @@
 package dev.millrace.engine.following.sync;
 
-import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.LogCut;
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.retention.Pin;
+import dev.millrace.aof.core.BaseInfo;
+import dev.millrace.aof.core.Pin;
+import dev.millrace.aof.start.LogCut;
 import dev.millrace.backlog.DivergencePoint;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;

@@ -3,11 +3,11 @@ package dev.millrace.engine.following.sync;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.JournalState;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.append.JournalState;
+import dev.millrace.aof.core.BaseInfo;
+import dev.millrace.aof.core.Pin;
 import dev.millrace.aof.format.SegmentName;
-import dev.millrace.aof.retention.Pin;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.following.link.MasterHistory;

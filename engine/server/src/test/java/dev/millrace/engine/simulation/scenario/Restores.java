@@ -1,7 +1,7 @@
 package dev.millrace.engine.simulation.scenario;
 
-import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.core.BaseInfo;
 import dev.millrace.aof.files.WholeFile;
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.engine.server.Insight;
