@@ -9,7 +9,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 
 /** I/O on one of a few other threads, such as the verification of a file. */
-final class Background {
+public final class Background {
   static final Background DONE = new Background(CompletableFuture.completedFuture(null));
 
   private static final Executor THREADS =
@@ -18,7 +18,7 @@ final class Background {
           Thread.ofPlatform().daemon().name("background-", 1).factory());
 
   @FunctionalInterface
-  interface Task {
+  public interface Task {
     void run() throws IOException;
   }
 
@@ -31,7 +31,7 @@ final class Background {
   /**
    * Starts a task on the files of a directory. Only the default file system is surely thread-safe.
    */
-  static Background start(Path directory, Task task) {
+  public static Background start(Path directory, Task task) {
     Executor threads =
         directory.getFileSystem().equals(FileSystems.getDefault()) ? THREADS : Runnable::run;
     return new Background(
@@ -47,7 +47,7 @@ final class Background {
   }
 
   /** Waits for the task, and throws what it has thrown. */
-  void await() throws IOException {
+  public void await() throws IOException {
     try {
       result.join();
     } catch (CompletionException e) {

@@ -20,14 +20,14 @@ import java.util.zip.CRC32C;
  * Verifies a base snapshot against the length and checksum in the ledger. If the ledger has no
  * record, parses the RDB and checks its trailing checksum instead.
  */
-final class BaseCheck {
+public final class BaseCheck {
   private static final int PIECE_BYTES = 1 << 20;
   private static final int DATABASES_MAX = Integer.MAX_VALUE;
 
   private BaseCheck() {}
 
   /** The problem found in the base; empty if it is intact. */
-  static Optional<Finding> of(BaseInfo base, List<LedgerRecord> records) throws IOException {
+  public static Optional<Finding> of(BaseInfo base, List<LedgerRecord> records) throws IOException {
     LedgerRecord.BaseAdopted recorded = LedgerState.of(records).base(base.offset());
     try (FileChannel file = FileChannel.open(base.path(), StandardOpenOption.READ)) {
       if (recorded == null) {

@@ -70,7 +70,7 @@ public abstract class Branch {
   public abstract String address();
 
   /** The name of the enclosing directory or prefix, which is the shard name in a cluster backup. */
-  abstract String shard();
+  public abstract String shard();
 
   /** The storage format: a server's AOF or an indexed backup. */
   public abstract Kind kind();
@@ -113,7 +113,7 @@ public abstract class Branch {
   public abstract void verify(Segment segment, long upTo) throws IOException;
 
   /** Begins a call of {@code verify}, on another thread if the storage allows that. */
-  Background begin(Background.Task verification) throws IOException {
+  public Background begin(Background.Task verification) throws IOException {
     verification.run();
     return Background.DONE;
   }
@@ -141,17 +141,17 @@ public abstract class Branch {
   abstract void read(Segment segment, long from, long to, ReplayTarget target) throws IOException;
 
   /** Creates a file with the base's content. */
-  void copy(Base base, Path target) throws IOException {
+  public void copy(Base base, Path target) throws IOException {
     Files.copy(fileOf(base), target);
   }
 
   /** The source server's {@code appenddirname}. */
-  String directoryName() {
+  public String directoryName() {
     return DIRECTORY;
   }
 
   /** The source server's {@code appendfilename}. */
-  String logName() {
+  public String logName() {
     return LogOptions.DEFAULTS.name();
   }
 
@@ -164,7 +164,7 @@ public abstract class Branch {
    * The offsets of commands that a power failure may have corrupted, as found by verification so
    * far.
    */
-  List<Long> suspectOffsets() {
+  public List<Long> suspectOffsets() {
     return List.of();
   }
 
@@ -177,7 +177,7 @@ public abstract class Branch {
   void assumeEmptyStart() {}
 
   /** Whether a restore has a base or an empty dataset to begin with. */
-  boolean isRestorable() {
+  public boolean isRestorable() {
     return startsEmpty() || !bases().isEmpty();
   }
 
@@ -187,7 +187,7 @@ public abstract class Branch {
   }
 
   /** The oldest restorable time and offset, for a message. */
-  String describeStart() throws IOException {
+  public String describeStart() throws IOException {
     TimeMark first = times().first();
     return "offset "
         + start()

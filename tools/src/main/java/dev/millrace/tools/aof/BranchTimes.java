@@ -276,7 +276,7 @@ public final class BranchTimes {
    * times before the oldest base snapshot. Returns {@code Long.MIN_VALUE} for a time before the
    * first timestamp, and {@code Long.MAX_VALUE} for a time after the last.
    */
-  long offsetAt(long millis) throws IOException {
+  public long offsetAt(long millis) throws IOException {
     Crossing crossing = crossingOf(millis);
     TimeMark before = crossing.before();
     TimeMark next = crossing.next();

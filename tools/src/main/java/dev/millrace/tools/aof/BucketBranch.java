@@ -70,7 +70,7 @@ public final class BucketBranch extends Branch {
   }
 
   /** The catalog entry for this history, including the incremental uploads of its open segment. */
-  StoredBranch stored() {
+  public StoredBranch stored() {
     return stored;
   }
 
@@ -80,7 +80,7 @@ public final class BucketBranch extends Branch {
   }
 
   @Override
-  String shard() {
+  public String shard() {
     return BucketLocation.nameOf(contents.bucket());
   }
 
@@ -194,7 +194,7 @@ public final class BucketBranch extends Branch {
    * Hard-links the downloaded base snapshot, so that a restore does not write or store it twice.
    */
   @Override
-  void copy(Base base, Path target) throws IOException {
+  public void copy(Base base, Path target) throws IOException {
     try {
       Files.createLink(target, fileOf(base));
     } catch (FileSystemException | UnsupportedOperationException noHardLinks) {

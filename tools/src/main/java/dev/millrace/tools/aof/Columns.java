@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /** A text table with right-aligned numbers and left-aligned text. */
-final class Columns {
+public final class Columns {
   private final boolean[] rightAligned;
   private final List<String[]> rows = new ArrayList<>();
 
@@ -15,7 +15,7 @@ final class Columns {
    *
    * @param headings one per column; a leading {@code >} right-aligns the column
    */
-  Columns(String... headings) {
+  public Columns(String... headings) {
     rightAligned = new boolean[headings.length];
     String[] row = new String[headings.length];
     for (int i = 0; i < headings.length; i++) {
@@ -25,11 +25,11 @@ final class Columns {
     rows.add(row);
   }
 
-  void add(Object... cells) {
+  public void add(Object... cells) {
     rows.add(Arrays.stream(cells).map(String::valueOf).toArray(String[]::new));
   }
 
-  void print(PrintWriter out) {
+  public void print(PrintWriter out) {
     int[] widths = new int[rightAligned.length];
     for (String[] row : rows) {
       for (int i = 0; i < widths.length; i++) {

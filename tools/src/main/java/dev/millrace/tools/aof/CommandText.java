@@ -6,7 +6,7 @@ import java.io.PrintWriter;
  * Formats a command as one readable line that redis-cli accepts. Arguments with special characters
  * are quoted, with {@code \xHH} for unprintable bytes.
  */
-final class CommandText {
+public final class CommandText {
   /** Longer arguments are truncated to {@link #SHOWN_BYTES}, unless full output is requested. */
   private static final int UNTRUNCATED_BYTES_MAX = 64;
 
@@ -18,12 +18,12 @@ final class CommandText {
   private final boolean full;
 
   /** Creates a formatter. If {@code full} is true, long arguments are not truncated. */
-  CommandText(boolean full) {
+  public CommandText(boolean full) {
     this.full = full;
   }
 
   /** Prints in pieces, because a command may be larger than the Java heap. */
-  void print(StreamCursor command, PrintWriter out) {
+  public void print(StreamCursor command, PrintWriter out) {
     StringBuilder text = new StringBuilder();
     for (int i = 0; i < command.count(); i++) {
       if (i > 0) {

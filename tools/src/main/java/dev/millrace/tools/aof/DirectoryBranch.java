@@ -60,7 +60,7 @@ public final class DirectoryBranch extends Branch {
   private long divergenceOffset;
   private String missingEnd = "";
 
-  DirectoryBranch(LogDirectory log) throws IOException {
+  public DirectoryBranch(LogDirectory log) throws IOException {
     this.log = log;
     List<String> names = log.store().list();
     // Ignore the backup's index files if there is also a directory named "ledger". That directory
@@ -342,11 +342,11 @@ public final class DirectoryBranch extends Branch {
     return all;
   }
 
-  LogDirectory log() {
+  public LogDirectory log() {
     return log;
   }
 
-  LogInspector inspector() {
+  public LogInspector inspector() {
     return inspector;
   }
 
@@ -362,17 +362,17 @@ public final class DirectoryBranch extends Branch {
   }
 
   @Override
-  String shard() {
+  public String shard() {
     return String.valueOf(Objects.requireNonNull(path().getParent()).getFileName());
   }
 
   @Override
-  String directoryName() {
+  public String directoryName() {
     return String.valueOf(path().getFileName()).replaceAll(DirectoryLocation.ENDED + ".*", "");
   }
 
   @Override
-  String logName() {
+  public String logName() {
     return log.options().name();
   }
 
@@ -397,7 +397,7 @@ public final class DirectoryBranch extends Branch {
   }
 
   @Override
-  Background begin(Background.Task verification) {
+  public Background begin(Background.Task verification) {
     return Background.start(path(), verification);
   }
 
@@ -477,7 +477,7 @@ public final class DirectoryBranch extends Branch {
   }
 
   @Override
-  List<Long> suspectOffsets() {
+  public List<Long> suspectOffsets() {
     return List.copyOf(suspectOffsets);
   }
 

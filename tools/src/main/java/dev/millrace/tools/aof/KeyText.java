@@ -46,7 +46,7 @@ public final class KeyText {
    * meanings: the decoded text and the literal text. Both are needed, because a real name can
    * contain text that looks like an escape.
    */
-  static List<byte[]> candidates(String text) {
+  public static List<byte[]> candidates(String text) {
     return ESCAPE.matcher(text).find() ? List.of(unescape(text), utf8(text)) : List.of(utf8(text));
   }
 
@@ -55,7 +55,7 @@ public final class KeyText {
    * is quoted or contains {@code \xHH}. For example, the {@code \t} in {@code App\tmp} does not
    * become a tab.
    */
-  static byte[] parse(String text) {
+  public static byte[] parse(String text) {
     return isEscaped(text) ? unescape(text) : utf8(text);
   }
 
@@ -82,7 +82,7 @@ public final class KeyText {
    * Parses a glob pattern, in which {@code \xHH} matches that byte. Other escapes keep their glob
    * meaning.
    */
-  static byte[] parsePattern(String text) {
+  public static byte[] parsePattern(String text) {
     ByteArrayOutputStream pattern = new ByteArrayOutputStream();
     Matcher escape = ESCAPE.matcher(text);
     int done = 0;

@@ -22,12 +22,12 @@ public final class LiveFiles implements Closeable {
   private final List<Closeable> held = new ArrayList<>();
 
   /** Lists a directory, and reads some of its files. */
-  interface Reading<T> {
+  public interface Reading<T> {
     T run() throws IOException;
   }
 
   /** Repeats a reading if one of the files that it has listed is gone. */
-  static <T> T retrying(Reading<T> reading) throws IOException {
+  public static <T> T retrying(Reading<T> reading) throws IOException {
     for (int attempt = 1; ; attempt++) {
       try {
         return reading.run();
@@ -39,13 +39,13 @@ public final class LiveFiles implements Closeable {
     }
   }
 
-  static boolean isDeletion(@Nullable Throwable failure) {
+  public static boolean isDeletion(@Nullable Throwable failure) {
     return failure != null
         && (failure instanceof NoSuchFileException || isDeletion(failure.getCause()));
   }
 
   /** The note of a report that had to skip a part of the stream. */
-  static String skipped(long from, long to) {
+  public static String skipped(long from, long to) {
     return "offsets %d to %d are not included: retention deleted them meanwhile"
         .formatted(from, to);
   }
@@ -86,7 +86,7 @@ public final class LiveFiles implements Closeable {
   }
 
   /** Holds a segment, or returns false if it is gone. */
-  boolean tryHold(Branch branch, Branch.Segment segment) throws IOException {
+  public boolean tryHold(Branch branch, Branch.Segment segment) throws IOException {
     try {
       hold(branch, List.of(), List.of(segment));
       return true;

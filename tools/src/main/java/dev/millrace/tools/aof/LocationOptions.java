@@ -48,7 +48,7 @@ public final class LocationOptions {
   }
 
   /** Opens a path or URL. {@code downloads} is used only for a bucket URL. */
-  Location open(String text, Downloads downloads) throws IOException {
+  public Location open(String text, Downloads downloads) throws IOException {
     Matcher branch = BRANCH.matcher(text);
     Optional<BucketAddress> address =
         BucketAddress.parse(branch.matches() ? branch.group(1) : text);

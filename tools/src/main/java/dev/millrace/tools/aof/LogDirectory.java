@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param store the segment store on that directory
  * @param options the AOF's options, with the AOF name taken from the manifest
  */
-record LogDirectory(Path path, FileSegmentStore store, LogOptions options) {
+public record LogDirectory(Path path, FileSegmentStore store, LogOptions options) {
   private static final String MANIFEST_SUFFIX = ".manifest";
   private static final String TEMPORARY_PREFIX = "temp";
   private static final String NO_LEDGER = "the ledger is missing";
@@ -39,7 +39,7 @@ record LogDirectory(Path path, FileSegmentStore store, LogOptions options) {
    *
    * @throws IOException if there is none, or more than one
    */
-  static LogDirectory find(Path given) throws IOException {
+  public static LogDirectory find(Path given) throws IOException {
     if (!Files.isDirectory(given)) {
       throw Files.exists(given)
           ? new NotDirectoryException(given + ": not a directory")
@@ -129,7 +129,7 @@ record LogDirectory(Path path, FileSegmentStore store, LogOptions options) {
   }
 
   /** The manifest; null if it is missing, corrupt, or not that of Millrace. */
-  @Nullable Manifest manifest() throws IOException {
+  public @Nullable Manifest manifest() throws IOException {
     try {
       return Manifest.read(store, options.name());
     } catch (IllegalArgumentException unreadable) {
@@ -138,7 +138,7 @@ record LogDirectory(Path path, FileSegmentStore store, LogOptions options) {
   }
 
   /** Reads the ledger; the result is empty if it is missing or unreadable. */
-  LedgerContents readLedger() {
+  public LedgerContents readLedger() {
     try {
       List<LedgerRecord> records = LogInspector.ledgerOf(store);
       String error = records.isEmpty() ? NO_LEDGER : "";
@@ -152,12 +152,12 @@ record LogDirectory(Path path, FileSegmentStore store, LogOptions options) {
   }
 
   /** Creates an inspector that uses these ledger records. */
-  LogInspector inspector(LedgerContents ledger) {
+  public LogInspector inspector(LedgerContents ledger) {
     return new LogInspector(store, options, new UnitScanner(), ledger.records());
   }
 
   /** The end offset of the AOF, including any torn tail. */
-  long end() throws IOException {
+  public long end() throws IOException {
     List<LogInspector.SegmentReport> segments = inspector(readLedger()).segments();
     Manifest manifest = manifest();
     BaseName base = manifest == null ? null : manifest.base();
@@ -168,7 +168,7 @@ record LogDirectory(Path path, FileSegmentStore store, LogOptions options) {
   }
 
   /** The offset that the stream had reached at the given time. */
-  long writtenBy(long millis) throws IOException {
+  public long writtenBy(long millis) throws IOException {
     return new DirectoryBranch(this).times().at(millis).offset();
   }
 
@@ -177,13 +177,13 @@ record LogDirectory(Path path, FileSegmentStore store, LogOptions options) {
    *
    * @param error why no records could be read; empty on success
    */
-  record LedgerContents(List<LedgerRecord> records, String error) {
-    boolean isCorrupt() {
+  public record LedgerContents(List<LedgerRecord> records, String error) {
+    public boolean isCorrupt() {
       return error.startsWith(CORRUPT_LEDGER);
     }
 
     /** A missing ledger is normal, as in a restored directory. */
-    boolean isUnreadable() {
+    public boolean isUnreadable() {
       return !error.isEmpty() && !error.equals(NO_LEDGER);
     }
   }

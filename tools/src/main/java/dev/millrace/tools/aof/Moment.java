@@ -64,7 +64,7 @@ public final class Moment {
     return isNow(text) || (!WALL_CLOCK.matcher(text).matches() && AMOUNT.matcher(text).lookingAt());
   }
 
-  static long lastMillisOf(String text) {
+  public static long lastMillisOf(String text) {
     return lastMillisOf(text, ZonedDateTime.now(ZoneId.systemDefault()));
   }
 

@@ -115,7 +115,7 @@ public record RestorePoint(
   }
 
   /** Keeps this point's files readable while {@code files} is open. */
-  void holdIn(LiveFiles files) throws IOException {
+  public void holdIn(LiveFiles files) throws IOException {
     files.hold(branch, base == null ? List.of() : List.of(base), segments);
   }
 
@@ -157,12 +157,12 @@ public record RestorePoint(
   }
 
   /** The length of the stream after the base. */
-  long streamBytes() {
+  public long streamBytes() {
     return offset - segments.getFirst().start();
   }
 
   /** Rebuilds keys as of this point, and shows the progress. */
-  PastKeys load(KeySelection selection) throws IOException {
+  public PastKeys load(KeySelection selection) throws IOException {
     // To find what some keys depend on takes one more pass.
     try (Work work =
         Work.begin("rebuilding the keys", (selection.isAll() ? 1 : 2) * streamBytes())) {
@@ -194,17 +194,17 @@ public record RestorePoint(
   }
 
   /** Whether this point is in the backup of one shard of a cluster. */
-  boolean isOfShard() {
+  public boolean isOfShard() {
     return branch.shard().matches("shard-\\p{XDigit}{8}(_\\d+)?");
   }
 
   /** The time in Unix milliseconds; 0 if it is unknown. */
-  long millis() {
+  public long millis() {
     return time == null ? 0 : time.millis();
   }
 
   /** The offset and the time, for a message. */
-  String describe() {
+  public String describe() {
     String when =
         time == null
             ? "time unknown"
@@ -216,7 +216,7 @@ public record RestorePoint(
   }
 
   /** Whether a key had not expired yet at this point. */
-  boolean wasAlive(PastKeys.PastKey key) {
+  public boolean wasAlive(PastKeys.PastKey key) {
     return time == null || !key.isExpiredAt(time.millis());
   }
 }

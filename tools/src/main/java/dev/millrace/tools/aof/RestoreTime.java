@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
 /** The options of {@code restore} that select the point in time. */
-final class RestoreTime {
+public final class RestoreTime {
   private static final long PLAUSIBLE_BEFORE_MILLIS = Duration.ofDays(30).toMillis();
   private static final long PLAUSIBLE_AFTER_MILLIS = Duration.ofDays(1).toMillis();
 
@@ -42,14 +42,14 @@ final class RestoreTime {
 
   private @Nullable Long parsedMillis;
 
-  boolean isGiven() {
+  public boolean isGiven() {
     return moment != null || offset != null;
   }
 
   /**
    * The time to which a cluster is restored; {@code Long.MAX_VALUE} means the end of the backup.
    */
-  long clusterMillis(CommandLine line) {
+  public long clusterMillis(CommandLine line) {
     return moment == null ? Long.MAX_VALUE : millis(moment, line);
   }
 
@@ -64,7 +64,7 @@ final class RestoreTime {
   }
 
   /** Returns the restore points: one per shard for a cluster backup, otherwise a single point. */
-  List<RestorePoint> pointsIn(
+  public List<RestorePoint> pointsIn(
       Location location, Set<String> leftOut, CommandLine line, Consumer<String> notes)
       throws IOException {
     if (moment != null && offset != null) {
@@ -143,7 +143,7 @@ final class RestoreTime {
    *
    * @param isUsable tests whether an offset is in the range that the command can read
    */
-  static boolean isOffset(
+  public static boolean isOffset(
       String option, String text, Timeline timeline, LongPredicate isUsable, CommandLine line)
       throws IOException {
     if (!text.matches("\\d{1,18}")) {
@@ -169,7 +169,7 @@ final class RestoreTime {
         && millis <= System.currentTimeMillis() + PLAUSIBLE_AFTER_MILLIS;
   }
 
-  static long millisOf(String option, String text, CommandLine line) {
+  public static long millisOf(String option, String text, CommandLine line) {
     try {
       return Moment.lastMillisOf(text);
     } catch (DateTimeException e) {

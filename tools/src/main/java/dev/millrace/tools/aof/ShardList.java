@@ -44,7 +44,7 @@ public final class ShardList {
     }
 
     /** Whether the shard may have had keys at the given time. */
-    boolean existedAt(long millis) {
+    public boolean existedAt(long millis) {
       return millis > absentUntil && (!isGone() || millis < goneSince);
     }
   }

@@ -11,7 +11,7 @@ import java.util.Arrays;
  *
  * <p>Owned by: one thread.
  */
-final class StreamCursor {
+public final class StreamCursor {
   private static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
 
   private final MemorySegment bytes;
@@ -23,7 +23,7 @@ final class StreamCursor {
   private int[] lengths = new int[8];
 
   /** Positions the cursor before the first command. The bytes must start at a command boundary. */
-  StreamCursor(MemorySegment bytes) {
+  public StreamCursor(MemorySegment bytes) {
     this.bytes = bytes;
   }
 
@@ -31,7 +31,7 @@ final class StreamCursor {
    * Advances to the next command. Returns false if no complete command is left. Do not call this
    * again after it has returned false.
    */
-  boolean next() {
+  public boolean next() {
     if (commands.scan(bytes, end) != CommandScanner.Found.COMMAND) {
       return false;
     }
@@ -50,27 +50,27 @@ final class StreamCursor {
   }
 
   /** Where the command begins. */
-  long start() {
+  public long start() {
     return start;
   }
 
   /** The end of the current command, which is the cursor's position. */
-  long end() {
+  public long end() {
     return end;
   }
 
   /** The number of arguments, including the command name. */
-  int count() {
+  public int count() {
     return commands.count();
   }
 
   /** The length of an argument. */
-  int length(int argument) {
+  public int length(int argument) {
     return lengths[argument];
   }
 
   /** Whether the command has this name, which must be given in lower case. */
-  boolean isNamed(String name) {
+  public boolean isNamed(String name) {
     if (name.length() <= Long.BYTES) {
       return commands.isNamed(name);
     }
@@ -78,12 +78,12 @@ final class StreamCursor {
   }
 
   /** Whether the command is between a MULTI and its EXEC. */
-  boolean isInTransaction() {
+  public boolean isInTransaction() {
     return commands.isInTransaction();
   }
 
   /** Whether an argument has these bytes. Keys differ mostly at their ends. */
-  boolean is(int argument, byte[] value) {
+  public boolean is(int argument, byte[] value) {
     int left = lengths[argument] == value.length ? value.length : -1;
     while (left > 0 && at(argument, left - 1) == value[left - 1]) {
       left--;
@@ -92,19 +92,19 @@ final class StreamCursor {
   }
 
   /** Whether this is a stock master's message about nodes or slots, which changes no key. */
-  boolean isClusterMessage() {
+  public boolean isClusterMessage() {
     return isNamed("cluster") && count() > 1 && text(1).matches("(?i)failover|setslot|syncslots");
   }
 
   /** An argument as text, with one char for each byte. */
-  String text(int argument) {
+  public String text(int argument) {
     return new String(
         bytes.asSlice(positions[argument], lengths[argument]).toArray(BYTE),
         StandardCharsets.ISO_8859_1);
   }
 
   /** One byte of an argument. */
-  byte at(int argument, int index) {
+  public byte at(int argument, int index) {
     return bytes.get(BYTE, positions[argument] + index);
   }
 }

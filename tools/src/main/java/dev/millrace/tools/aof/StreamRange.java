@@ -12,17 +12,17 @@ import java.util.List;
 import java.util.function.LongConsumer;
 
 /** The commands of a {@link Branch} that lie entirely within the offsets {@code [from, to)}. */
-record StreamRange(Branch branch, long from, long to) {
+public record StreamRange(Branch branch, long from, long to) {
 
   /** The number of segment bytes to memory-map or decompress at a time. */
   private static final long PIECE_BYTES = 8 << 20;
 
   /** Retention has deleted a segment before the reader got there. */
-  static final class OvertakenException extends NoSuchFileException {
+  public static final class OvertakenException extends NoSuchFileException {
     private static final long serialVersionUID = 1;
 
-    final long start;
-    final long end;
+    public final long start;
+    public final long end;
 
     OvertakenException(Branch.Segment segment) {
       super(segment.fileName());
@@ -31,12 +31,12 @@ record StreamRange(Branch branch, long from, long to) {
     }
   }
 
-  boolean isEmpty() {
+  public boolean isEmpty() {
     return from >= to;
   }
 
   /** Throws if any part of the range is missing. */
-  void requireComplete() throws IOException {
+  public void requireComplete() throws IOException {
     List<Branch.Segment> all = branch.segments();
     for (int i = 1; i < all.size(); i++) {
       if (Math.max(from, all.get(i - 1).end()) < Math.min(to, all.get(i).start())) {
@@ -46,7 +46,7 @@ record StreamRange(Branch branch, long from, long to) {
     }
   }
 
-  List<Branch.Segment> segments() {
+  public List<Branch.Segment> segments() {
     return branch.segments().stream()
         .filter(each -> !isEmpty() && each.end() > from && each.start() < to)
         .toList();
@@ -56,7 +56,7 @@ record StreamRange(Branch branch, long from, long to) {
    * Returns the offset at which decoding starts. This is the start of the range's first segment,
    * because a segment always starts at a command boundary.
    */
-  long start() {
+  public long start() {
     return segments().getFirst().start();
   }
 
@@ -66,7 +66,7 @@ record StreamRange(Branch branch, long from, long to) {
    *
    * @param progress receives the size of each chunk read
    */
-  int read(CommandTable commands, StreamWrites.Visitor visitor, LongConsumer progress)
+  public int read(CommandTable commands, StreamWrites.Visitor visitor, LongConsumer progress)
       throws IOException {
     try (StreamWrites writes = new StreamWrites(commands, start(), from, visitor)) {
       for (Branch.Segment segment : segments()) {
@@ -115,7 +115,7 @@ record StreamRange(Branch branch, long from, long to) {
    * does not always begin with SELECT. This method therefore searches backwards for the last
    * SELECT. If it reaches a base snapshot first, it uses the database recorded there.
    */
-  int databaseAtStart(CommandTable commands, LongConsumer progress) throws IOException {
+  public int databaseAtStart(CommandTable commands, LongConsumer progress) throws IOException {
     try {
       return searchDatabase(commands, progress);
     } catch (NoSuchFileException deleted) {

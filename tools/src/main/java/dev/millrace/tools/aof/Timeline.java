@@ -142,7 +142,7 @@ public record Timeline(String name, List<Branch> branches) {
    * Returns the restore point at an offset. Throws if the offset exists in more than one {@link
    * Branch}.
    */
-  RestorePoint atOffset(long offset) throws IOException {
+  public RestorePoint atOffset(long offset) throws IOException {
     List<Branch> holding = holding(offset);
     if (holding.size() > 1) {
       throw new IOException(

@@ -21,7 +21,7 @@ import java.util.SplittableRandom;
  *
  * <p>Owned by: one thread.
  */
-final class TrialLoad implements RdbVisitor, AutoCloseable {
+public final class TrialLoad implements RdbVisitor, AutoCloseable {
   private static final long FREE_NANOS = 10_000_000;
 
   private final SlabAllocator memory = new SlabAllocator();

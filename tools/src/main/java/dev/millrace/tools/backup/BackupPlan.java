@@ -1,5 +1,6 @@
 package dev.millrace.tools.backup;
 
+import dev.millrace.tools.backup.target.RetentionOptions;
 import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.resp.Login;
 import dev.millrace.tools.resp.RespConnection;

@@ -1,5 +1,6 @@
 package dev.millrace.tools.backup;
 
+import dev.millrace.tools.backup.target.BranchWriter;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Arrays;

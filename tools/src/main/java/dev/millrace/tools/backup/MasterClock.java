@@ -3,6 +3,7 @@ package dev.millrace.tools.backup;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.format.TimeSpan;
 import dev.millrace.backlog.ReplicationId;
+import dev.millrace.tools.backup.source.ClusterNode;
 import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.resp.ErrorReply;
 import dev.millrace.tools.resp.InfoText;

@@ -2,7 +2,9 @@ package dev.millrace.tools.backup;
 
 import dev.millrace.tools.aof.BackupOwner;
 import dev.millrace.tools.aof.Location;
-import dev.millrace.tools.backup.Destination.Contention;
+import dev.millrace.tools.backup.source.Lineage;
+import dev.millrace.tools.backup.target.Destination;
+import dev.millrace.tools.backup.target.Destination.Contention;
 import dev.millrace.tools.bucket.FatalBackupException;
 import dev.millrace.tools.resp.ErrorReply;
 import java.io.IOException;

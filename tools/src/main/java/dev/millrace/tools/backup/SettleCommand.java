@@ -1,9 +1,11 @@
 package dev.millrace.tools.backup;
 
 import dev.millrace.tools.aof.LocationOptions;
-import dev.millrace.tools.aof.LostShard;
 import dev.millrace.tools.aof.Moment;
 import dev.millrace.tools.aof.ShardList;
+import dev.millrace.tools.backup.target.Destination;
+import dev.millrace.tools.backup.target.DestinationOptions;
+import dev.millrace.tools.restore.LostShard;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;

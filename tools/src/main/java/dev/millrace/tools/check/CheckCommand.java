@@ -2,7 +2,7 @@ package dev.millrace.tools.check;
 
 import dev.millrace.engine.config.WrittenText;
 import dev.millrace.engine.server.ServerTables;
-import dev.millrace.tools.backup.RetentionOptions.DurationText;
+import dev.millrace.tools.backup.target.RetentionOptions.DurationText;
 import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.resp.Login;
 import java.io.IOException;

@@ -10,6 +10,8 @@ import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.ScriptedMaster;
 import dev.millrace.tools.CommandLineRun;
+import dev.millrace.tools.backup.target.BackupDirectory;
+import dev.millrace.tools.backup.target.BranchWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -10,6 +10,8 @@ import dev.millrace.engine.offline.PastKeys;
 import dev.millrace.tools.CommandLineRun;
 import dev.millrace.tools.aof.RestorePoint;
 import dev.millrace.tools.aof.Timeline;
+import dev.millrace.tools.backup.target.BackupDirectory;
+import dev.millrace.tools.backup.target.BranchWriter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

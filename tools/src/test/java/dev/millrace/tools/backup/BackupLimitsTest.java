@@ -6,6 +6,8 @@ import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.DirectoryLocation;
 import dev.millrace.tools.aof.Location;
 import dev.millrace.tools.aof.Timeline;
+import dev.millrace.tools.backup.target.BackupDirectory;
+import dev.millrace.tools.backup.target.RetentionOptions;
 import dev.millrace.tools.store.MemoryStore;
 import dev.millrace.tools.store.ObjectStore;
 import java.io.IOException;

@@ -7,6 +7,7 @@ import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.tools.CommandLineRun;
 import dev.millrace.tools.aof.DirectoryLocation;
 import dev.millrace.tools.aof.Timeline;
+import dev.millrace.tools.backup.target.BranchWriter;
 import dev.millrace.tools.store.FakeS3;
 import dev.millrace.tools.store.MemoryStore;
 import dev.millrace.tools.store.MemoryStore.Call;

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.tools.aof.RestorePoint;
+import dev.millrace.tools.backup.target.BranchWriter;
+import dev.millrace.tools.backup.target.NewBase;
 import dev.millrace.tools.bucket.FatalBackupException;
 import dev.millrace.tools.store.MemoryStore;
 import dev.millrace.tools.store.MemoryStore.Call;

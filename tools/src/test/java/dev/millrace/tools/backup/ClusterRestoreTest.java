@@ -13,6 +13,8 @@ import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.RestorePoint;
 import dev.millrace.tools.aof.ShardList;
 import dev.millrace.tools.aof.Timeline;
+import dev.millrace.tools.backup.target.BackupDirectory;
+import dev.millrace.tools.backup.target.BranchWriter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -6,7 +6,7 @@ import dev.millrace.aof.format.TimeMark;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.tools.aof.RestorePoint;
-import dev.millrace.tools.aof.ServerHistory;
+import dev.millrace.tools.restore.ServerHistory;
 import java.io.IOException;
 import java.lang.foreign.ValueLayout;
 import java.nio.file.Files;

@@ -7,6 +7,7 @@ import dev.millrace.aof.format.TimeMark;
 import dev.millrace.tools.aof.DirectoryLocation;
 import dev.millrace.tools.aof.RestorePoint;
 import dev.millrace.tools.aof.Timeline;
+import dev.millrace.tools.backup.target.BranchWriter;
 import dev.millrace.tools.store.MemoryStore;
 import java.io.IOException;
 import java.nio.file.Path;

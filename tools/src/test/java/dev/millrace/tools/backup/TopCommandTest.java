@@ -13,6 +13,8 @@ import dev.millrace.engine.offline.KeyPrefixes;
 import dev.millrace.tools.CommandLineRun;
 import dev.millrace.tools.aof.Moment;
 import dev.millrace.tools.aof.ShardList;
+import dev.millrace.tools.backup.target.BackupDirectory;
+import dev.millrace.tools.backup.target.BranchWriter;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,6 +2,7 @@ package dev.millrace.tools.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.tools.backup.target.Trouble;
 import org.junit.jupiter.api.Test;
 
 class TroubleTest {

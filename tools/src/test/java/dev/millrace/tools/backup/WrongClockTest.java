@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.tools.aof.DirectoryLocation;
 import dev.millrace.tools.aof.Timeline;
+import dev.millrace.tools.backup.target.BranchWriter;
 import dev.millrace.tools.store.MemoryStore;
 import java.io.IOException;
 import java.nio.file.Path;

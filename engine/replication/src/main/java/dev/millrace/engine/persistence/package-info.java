@@ -41,7 +41,7 @@
  *       not a change, because a full sync of this server needs the space. Leaves for {@code OFF}.
  * </ul>
  *
- * <p>A start checks the files by {@code aof/check}, as the tools do. {@code aof/StockBarrier} makes
+ * <p>A start checks the files by {@code aof/check}, as the tools do. {@code aof/core/StockBarrier} makes
  * Redis refuse a directory that it would load wrongly, and {@code LastBase} removes the cause at a
  * shutdown.
  */

@@ -1,0 +1,209 @@
+package dev.millrace.tools.analysis;
+
+import dev.millrace.aof.check.LogInspector;
+import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.format.TimeMark;
+import dev.millrace.tools.aof.Branch;
+import dev.millrace.tools.aof.DirectoryBranch;
+import dev.millrace.tools.aof.Moment;
+import dev.millrace.tools.aof.RestoreTime;
+import dev.millrace.tools.aof.StreamRange;
+import dev.millrace.tools.aof.Timeline;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.LongPredicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/**
+ * The options of {@code aof top} and {@code history} that select a time or offset range of the
+ * replication stream.
+ */
+final class Period {
+  @Spec(Spec.Target.MIXEE)
+  private CommandSpec spec = CommandSpec.create();
+
+  @Option(
+      names = "--from",
+      paramLabel = "MOMENT",
+      description =
+          "A time, which includes its whole second, or a replication offset, as for `restore --to`: 18:30, \"10 minutes ago\", 1h, now. Default: the oldest write.")
+  private @Nullable String from;
+
+  @Option(names = "--to", paramLabel = "MOMENT", description = "As --from. Default: the end.")
+  private @Nullable String to;
+
+  @Option(
+      names = "--from-offset",
+      paramLabel = "OFFSET",
+      description = "As --from, but never read as Unix time.")
+  private @Nullable Long fromOffset;
+
+  @Option(
+      names = "--to-offset",
+      paramLabel = "OFFSET",
+      description = "As --to, but never read as Unix time.")
+  private @Nullable Long toOffset;
+
+  private enum Kind {
+    OPEN,
+    OFFSET,
+    TIME
+  }
+
+  private record Bound(Kind kind, long value) {}
+
+  boolean isGiven() {
+    return from != null || to != null || fromOffset != null || toOffset != null;
+  }
+
+  /** Decides what happens if a part of the period is missing. */
+  interface Holes {
+    Holes FAIL =
+        problem -> {
+          throw problem;
+        };
+
+    void found(IOException problem) throws IOException;
+  }
+
+  /**
+   * Returns the offset range to read in each branch; some may be empty. If only part of the
+   * requested period is available, passes a warning to {@code notes}.
+   */
+  List<StreamRange> rangesIn(List<Timeline> timelines, Consumer<String> notes, Holes holes)
+      throws IOException {
+    Bound first = bound("--from", from, fromOffset, timelines.getFirst());
+    Bound last = bound("--to", to, toOffset, timelines.getFirst());
+    if (first.kind == last.kind && first.value > last.value) {
+      throw refusal("--from is after --to");
+    }
+    boolean byOffset = first.kind == Kind.OFFSET || last.kind == Kind.OFFSET;
+    if (byOffset && timelines.size() > 1) {
+      throw refusal("each shard has its own offsets: give times, or one shard's subdirectory");
+    }
+    if (first.kind == Kind.TIME) {
+      first = new Bound(Kind.TIME, first.value / 1000 * 1000 - 1);
+    }
+    List<StreamRange> ranges = new ArrayList<>();
+    for (Timeline timeline : timelines) {
+      for (Branch branch : timeline.branches()) {
+        ranges.add(rangeIn(timeline, branch, first, last, notes, holes));
+      }
+    }
+    List<String> holding =
+        ranges.stream()
+            .filter(range -> !range.isEmpty())
+            .map(range -> range.branch().address())
+            .toList();
+    if (byOffset && holding.size() > 1) {
+      throw refusal(
+          "these offsets exist in several histories; give times, or one of these branches: "
+              + holding);
+    }
+    return ranges;
+  }
+
+  private static StreamRange rangeIn(
+      Timeline timeline,
+      Branch branch,
+      Bound first,
+      Bound last,
+      Consumer<String> notes,
+      Holes holes)
+      throws IOException {
+    long start = branch.segments().isEmpty() ? 0 : branch.segments().getFirst().start();
+    // A later branch repeats the previous branch's bytes up to the divergence point. Skip those
+    // bytes, so that no write is counted twice.
+    long own =
+        branch.equals(timeline.branches().getFirst())
+            ? start
+            : Math.max(start, branch.divergenceOffset());
+    long from = offsetOf(first, branch, Long.MIN_VALUE);
+    long to = offsetOf(last, branch, Long.MAX_VALUE);
+    StreamRange range = new StreamRange(branch, Math.max(from, own), Math.min(to, branch.end()));
+    boolean beyondEnd =
+        to > branch.end() && (from <= branch.end() || branch.equals(timeline.newest()));
+    try {
+      if (beyondEnd && !branch.missingEnd().isEmpty()) {
+        throw new IOException(branch.address() + " is incomplete: " + branch.missingEnd());
+      }
+      requireListedSegments(branch, from, Math.min(to, start));
+      range.requireComplete();
+    } catch (IOException e) {
+      holes.found(e);
+    }
+    Stream.concat(branch.problems().stream(), branch.warnings().stream())
+        .forEach(note -> notes.accept(branch.address() + ": " + note));
+    if ((first.kind != Kind.OPEN && from < own)
+        || (last.kind != Kind.OPEN && (beyondEnd || to < own))
+        || from > branch.end()
+        || timeline.branches().size() > 1) {
+      Iterator<TimeMark> marks = branch.times().from(own);
+      notes.accept(
+          "%s covers only %s to %s (offsets %d to %d)"
+              .formatted(
+                  branch.address(),
+                  Moment.of(marks.hasNext() ? marks.next().millis() : 0),
+                  Moment.of(branch.times().latestMillis()),
+                  own,
+                  branch.end()));
+    }
+    return range;
+  }
+
+  /**
+   * Throws if the range needs a segment that is listed in the manifest but missing on disk. Such a
+   * segment was lost, because the server never deletes a segment that its manifest lists.
+   */
+  private static void requireListedSegments(Branch branch, long from, long to) throws IOException {
+    if (from < to && branch.kind() == Branch.Kind.AOF && branch instanceof DirectoryBranch aof) {
+      for (LogInspector.Finding missing : aof.inspector().missingFiles()) {
+        if (missing.offset() < to && SegmentName.parse(missing.file()).isPresent()) {
+          throw new IOException(
+              branch.address() + " is incomplete: " + missing.file() + " " + missing.problem());
+        }
+      }
+    }
+  }
+
+  private static long offsetOf(Bound bound, Branch branch, long ifOpen) throws IOException {
+    return switch (bound.kind) {
+      case OPEN -> ifOpen;
+      case OFFSET -> bound.value;
+      case TIME -> branch.times().offsetAt(bound.value);
+    };
+  }
+
+  private Bound bound(
+      String option, @Nullable String text, @Nullable Long offset, Timeline timeline)
+      throws IOException {
+    if (text == null) {
+      return offset == null ? new Bound(Kind.OPEN, 0) : new Bound(Kind.OFFSET, offset);
+    }
+    if (offset != null) {
+      throw refusal("specify either %1$s or %1$s-offset".formatted(option));
+    }
+    // Accept an offset in any segment, even before the oldest base snapshot. Unlike a restore, `aof
+    // top` needs no snapshot.
+    LongPredicate isReadable =
+        at ->
+            timeline.branches().stream()
+                .flatMap(branch -> branch.segments().stream())
+                .anyMatch(segment -> segment.start() <= at && at <= segment.end());
+    return RestoreTime.isOffset(option, text, timeline, isReadable, spec.commandLine())
+        ? new Bound(Kind.OFFSET, Long.parseLong(text))
+        : new Bound(Kind.TIME, RestoreTime.millisOf(option, text, spec.commandLine()));
+  }
+
+  private ParameterException refusal(String message) {
+    return new ParameterException(spec.commandLine(), message);
+  }
+}
