@@ -43,7 +43,7 @@ make_deb() (
   # Debian 12's debhelper finds units only in /lib, but a file must not move there from /usr/lib between two releases.
   [ ! -d $root/lib/systemd ] || mv $root/lib/systemd $root/usr/lib
   rm -rf ${root:?}/lib
-  dh_compress -XTHIRD-PARTY -Xsbom
+  dh_compress -XTHIRD-PARTY -Xsbom -X/docs/
   dh_fixperms
   # It warns that the Java runtime's private libraries have no version in their names.
   dh_shlibdeps -l/usr/lib/millrace/runtime/lib:/usr/lib/millrace/runtime/lib/server 2>log || { cat log >&2 && exit 1; }

@@ -21,12 +21,10 @@ class ScriptOptionsTest {
     "applications --contenders millrace, at least two servers",
     "commands --only NOTHING, no row contains",
     "commands --rounds 0, --rounds must be at least 1",
-    "commands --chart /missing/chart.svg, does not exist",
     "commands --contenders millrace, at least two servers",
     "latency --loads 10k, '10k'",
     "latency --rounds 0, --rounds must be at least 1",
     "latency --cpu-quota 0, --cpu-quota must be at least",
-    "latency --chart /missing/chart.svg, does not exist",
     "latency --all appendonly, is not DIRECTIVE=VALUE",
     "latency peak --rate 0, --rate must be at least 1",
     "latency --seconds 1 peak, 'peak'",
@@ -53,8 +51,7 @@ class ScriptOptionsTest {
     "replication slow-volume --fsync-seconds 0, --fsync-seconds must be",
     "replication slow-volume --volume-megabytes -1, must not be negative",
     "replication slow-volume --value-bytes 5, must be at least 12",
-    "replication slow-replica --all appendonly, is not DIRECTIVE=VALUE",
-    "replication move --value-bytes 0, --value-bytes must be",
+    "replication delay --all appendonly, is not DIRECTIVE=VALUE",
     "replication snapshot --gigabytes -1, --gigabytes must be",
     "replication transfer --also Other=redis-server, must select 1"
   })

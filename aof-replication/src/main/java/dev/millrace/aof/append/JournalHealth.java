@@ -35,7 +35,6 @@ final class JournalHealth {
   private static final int ATTEMPTS_WITH_MISSING_FILE = 5;
 
   private final Environment environment;
-  private final Catalog log;
   private final LogRetention retention;
   private final FailureListener listener;
   private volatile JournalState state = JournalState.RUNNING;
@@ -46,7 +45,6 @@ final class JournalHealth {
 
   JournalHealth(Catalog log, LogRetention retention, FailureListener listener) {
     this.environment = log.environment();
-    this.log = log;
     this.retention = retention;
     this.listener = listener;
   }

@@ -50,11 +50,6 @@ public final class Canvas {
     svg.append("</g>\n");
   }
 
-  public void gridLine(int left, double y, int width, String label) {
-    add("<path d='M%d %.1fh%d' stroke='%s' stroke-opacity='0.3'/>", left, y, width, GRAY);
-    text(left - 6, y + 4, "end", label);
-  }
-
   /** Draws a thin line, given as SVG path data. */
   public void line(String path) {
     add("<path d='%s' stroke='%s'/>", path, GRAY);
@@ -71,10 +66,6 @@ public final class Canvas {
     add(
         "<rect x='%d' y='%d' width='%.1f' height='%d' fill='%s'/>",
         left, top, width, height, color(contender));
-  }
-
-  public void dot(int contender, double x, double y) {
-    add("<circle cx='%.1f' cy='%.1f' r='3.2' fill='%s'/>", x, y, color(contender));
   }
 
   public void polyline(int contender, String vertices) {

@@ -3,7 +3,6 @@ package dev.millrace.bench.latency;
 import static dev.millrace.bench.comparison.Markdown.format;
 import static dev.millrace.bench.servers.Time.nanos;
 
-import dev.millrace.bench.comparison.ChartFile;
 import dev.millrace.bench.comparison.Comparison;
 import dev.millrace.bench.comparison.Figure;
 import dev.millrace.bench.comparison.Resources;
@@ -16,7 +15,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Measures latency and CPU time at several loads. All servers are up at once and take turns. */
@@ -58,8 +56,6 @@ final class Curve extends LatencyCommand {
   @Option(names = "--keys", description = "Number of keys.")
   private int keys = 100_000;
 
-  @Mixin private ChartFile chart;
-
   private final List<Point> points = new ArrayList<>();
   private final List<String> notes = new ArrayList<>();
   private List<Level> levels = List.of();
@@ -99,7 +95,6 @@ final class Curve extends LatencyCommand {
       }
       notes.add(turns.describe());
     }
-    chart.write(() -> LatencyChart.svg(points, lineup.titles()));
   }
 
   private void notePersistence(List<Entrant> entrants) throws IOException {

@@ -28,16 +28,11 @@ public final class ReplicationRuns {
             new SustainedPeak(),
             new Delay(),
             new NewReplica(),
-            new SlowReplica(),
-            new CompressedLinks(),
             new CompressionCost(),
-            new RetainedHistory(),
-            new SlotMove(),
             new SlowVolume(),
             new Snapshot(),
             new StreamTransfer(),
-            new SynchronousWrites(),
-            new Followers())
+            new SynchronousWrites())
         .forEach(each -> root.addSubcommand(null, new CommandLine(each)));
     return root;
   }

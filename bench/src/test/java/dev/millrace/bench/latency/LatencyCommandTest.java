@@ -54,14 +54,13 @@ class LatencyCommandTest {
   }
 
   @Test
-  void shouldReportAndChartEveryLoadLevel(@TempDir Path directory) {
-    Path chart = directory.resolve("chart.svg");
+  void shouldReportEveryLoadLevel(@TempDir Path directory) {
     Path out = directory.resolve("tables.md");
 
     String report =
         run("--contenders millrace,redis7 --also Other=redis-server --loads idle,1000,5% --keys 10"
                 + " --rounds 2 --seconds 0.05 --warmup-seconds 0.1 --busy-core 0"
-                + (" --chart " + chart + " --out " + out))
+                + (" --out " + out))
             .success();
 
     assertThat(out)
@@ -69,7 +68,6 @@ class LatencyCommandTest {
         .content()
         .contains("With an AOF: Millrace. Without one: Other, Redis", "busy loop runs on core 0")
         .contains("| idle | Millrace |", "| 1,000/s | Millrace |", "| 5 %: ", "Ratios to Other");
-    assertThat(chart).content().contains("Millrace", "1,000/s");
   }
 
   @Test

@@ -8,16 +8,12 @@ import dev.millrace.bench.comparison.Sample;
 import dev.millrace.bench.load.Run;
 import dev.millrace.bench.load.Run.Percentiles;
 import dev.millrace.bench.servers.Contender;
-import java.io.StringReader;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Test;
-import org.w3c.dom.Document;
-import org.xml.sax.InputSource;
 
-/** Tests the tables and the chart with synthetic samples. */
+/** Tests the tables with synthetic samples. */
 class LatencyReportTest {
   private static final long NANOS = 2_000_000_000;
   private static final Lineup LINEUP =
@@ -51,14 +47,6 @@ class LatencyReportTest {
     return new Point(level, 50_000, rounds);
   }
 
-  private static Document chart(Point... points) throws Exception {
-    String svg = LatencyChart.svg(List.of(points), Lineup.titles(LINEUP.all()));
-    assertThat(svg).doesNotContain("NaN", "Infinity");
-    return DocumentBuilderFactory.newInstance()
-        .newDocumentBuilder()
-        .parse(new InputSource(new StringReader(svg)));
-  }
-
   @Test
   void shouldListMediansAndRatiosToTheBestCompetitor() {
     assertThat(new LatencyTables(LINEUP, List.of(point("45%"))).markdown())
@@ -78,19 +66,5 @@ class LatencyReportTest {
             "| idle | ours |  |  |  | 12.00 |\n",
             "| idle | ours |  |  |  | **1.50** (1.50–1.50) |\n",
             "| idle | ours |  |  |  | main 22.00 |\n");
-  }
-
-  @Test
-  void shouldChartAllMetricsSortedByLoad() throws Exception {
-    Document chart = chart(point("45%"), point("idle"), point("1000"));
-
-    assertThat(chart.getElementsByTagName("circle").getLength()).isEqualTo(4 * (3 * 2 + 3));
-    assertThat(chart.getDocumentElement().getTextContent())
-        .containsSubsequence("<old>", "percent of a core", "idle", "1,000/s", "22,500/s", "45 %");
-  }
-
-  @Test
-  void theChartShouldOmitLatencyForIdleServers() throws Exception {
-    assertThat(chart(point("idle")).getElementsByTagName("circle").getLength()).isEqualTo(4);
   }
 }

@@ -169,31 +169,6 @@ class ReplicationRunsTest {
   }
 
   @Test
-  void shouldShowThatRedisDropsASlowReplicaAndMillraceDoesNot() {
-    Map<String, Map<String, String>> table =
-        run(
-            "slow-replica --seconds 2 --writes-max 20000 --keys 10000 --link-megabytes 6"
-                + " --level-seconds 30 --connections 20",
-            "--replica-buffer",
-            "1mb 1mb 60",
-            "--all",
-            NO_DELAY);
-    Map<String, String> millrace = column(table, MILLRACE);
-    Map<String, String> redis = column(table, REDIS);
-    assertThat(millrace)
-        .containsEntry("full syncs", "1")
-        .containsEntry("partial resyncs", "0")
-        .containsEntry("times the master dropped the replica's link", "0");
-    assertThat(number(redis, "full syncs")).isGreaterThan(1);
-    assertThat(number(redis, "times the master dropped the replica's link")).isPositive();
-    for (Map<String, String> each : List.of(millrace, redis)) {
-      assertThat(number(each, "total received by the replica, MB")).isGreaterThan(5);
-      assertThat(number(each, "writes done")).isBetween(1.0, 20_020.0);
-      assertThat(number(each, "time to catch up after that, s")).isPositive();
-    }
-  }
-
-  @Test
   void shouldReportWhichServersNeedAFullSyncAfterAnOutage() {
     Map<String, Map<String, String>> table =
         byServer(
@@ -330,40 +305,6 @@ class ReplicationRunsTest {
   }
 
   @Test
-  void shouldMeasureCompressedLinksAgainstPlainOnes() {
-    String small = "links --gigabytes 0.01 --seconds 1 --rounds 1 --only ";
-    Map<String, Map<String, String>> links = run(small + "random,catchup,peak");
-    for (String plain : List.of("Millrace, plain", REDIS)) {
-      assertThat(number(column(links, plain), "catch-up: received, MB")).isGreaterThan(9.9);
-    }
-    Map<String, String> zstd = column(links, "Millrace, zstd");
-    assertThat(number(zstd, "catch-up: received, MB")).isBetween(1.5, 3.5);
-    assertThat(number(zstd, "random values: bytes received per 100 of the stream"))
-        .isBetween(90.0, 102.0);
-    assertThat(zstd).containsKey("peak: largest lag, s");
-
-    Map<String, String> stored = column(run(small + "cpu"), "compressed segments");
-    assertThat(number(stored, "zstd link: sent, MB")).isBetween(1.5, 3.5);
-    assertThat(number(stored, "plain link: sent, MB")).isGreaterThan(9.9);
-  }
-
-  @Test
-  void shouldMigrateSlotsWithoutLosingWrites() {
-    String few = " --slots 200 --gigabytes 0.002 --value-bytes 500 --hash-fields 2000 --rate 1000";
-    Map<String, Map<String, String>> both = run("move --undisturbed-seconds 0.5" + few);
-    Map<String, Map<String, String>> killed =
-        run("move --undisturbed-seconds 0.5 --kill-after 0.1" + few);
-    for (Map<String, String> each :
-        List.of(column(both, MILLRACE), column(both, REDIS), column(killed, "Millrace, killed"))) {
-      assertThat(each).containsEntry("the dataset, before and after", "equal");
-      assertThat(number(each, "keys written meanwhile, each with its last acknowledged value"))
-          .isPositive();
-      assertThat(number(each, "longest during the migration, ms"))
-          .isGreaterThanOrEqualTo(number(each, "p50 during the migration, ms"));
-    }
-  }
-
-  @Test
   void shouldMeasureSynchronousWritesAndFailoverTime() {
     Map<String, Map<String, String>> table =
         run("voters --rounds 1 --seconds 0.5 --failovers 1 --connections 5");
@@ -371,28 +312,6 @@ class ReplicationRunsTest {
     table.values().forEach(each -> assertThat(number(each, "writes per second")).isGreaterThan(10));
     Map<String, String> group = column(table, "Millrace, two nodes and a voter");
     assertThat(number(group, "from kill -9 to the next write, s")).isBetween(0.3, 20.0);
-  }
-
-  @Test
-  void theFollowersBenchmarkShouldReportThroughputForEverySetup() {
-    Map<String, Map<String, String>> table =
-        run("followers --rounds 1 --seconds 0.3 --settle-seconds 0.3 --connections 5");
-    assertThat(table).hasSize(6);
-    table
-        .values()
-        .forEach(each -> assertThat(number(each, "requests per second")).isGreaterThan(1));
-  }
-
-  @Test
-  void shouldMeasureHowMuchOfTheReplicationStreamTheAofRetains() {
-    Map<String, Map<String, String>> table =
-        run(
-            "history --retention-megabytes 20 --dataset-megabytes 0.5 --rate 10000 --millrace"
-                + " aof-segment-size=1mb --millrace auto-aof-rewrite-min-size=2mb");
-    for (String each : List.of("aof-compression no", "aof-compression yes")) {
-      assertThat(number(column(table, each), "least history, MB"))
-          .isStrictlyBetween(10.0, number(column(table, each), "stream written, MB"));
-    }
   }
 
   @Test

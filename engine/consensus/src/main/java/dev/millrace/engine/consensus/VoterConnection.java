@@ -76,8 +76,6 @@ public final class VoterConnection implements AutoCloseable {
     timeoutSeconds = (int) TimeUnit.DAYS.toSeconds(1);
   }
 
-  /** Sends a command and returns its bulk string reply, or null for any other reply type. */
-
   /** Sends a command whose reply is one line. */
   public String askForLine(String... arguments) throws IOException {
     return connection.request(arguments);

@@ -41,9 +41,9 @@
  *       not a change, because a full sync of this server needs the space. Leaves for {@code OFF}.
  * </ul>
  *
- * <p>A start checks the files by {@code aof/check}, as the tools do. {@code aof/core/StockBarrier} makes
- * Redis refuse a directory that it would load wrongly, and {@code LastBase} removes the cause at a
- * shutdown.
+ * <p>A start checks the files by {@code aof/check}, as the tools do. {@code aof/core/StockBarrier}
+ * makes Redis refuse a directory that it would load wrongly, and {@code LastBase} removes the cause
+ * at a shutdown.
  */
 @NullMarked
 package dev.millrace.engine.persistence;
