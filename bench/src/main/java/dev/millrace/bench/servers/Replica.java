@@ -56,16 +56,6 @@ public final class Replica implements AutoCloseable {
     return offset(client.info("replication"));
   }
 
-  /** The replication lag in bytes, or empty until the first full sync completes. */
-  public OptionalLong lagBytes(PlainClient master) throws IOException {
-    long end = masterOffset(master);
-    Map<String, String> seen = client.info("replication");
-    if (!isLinked(seen) && offset(seen) <= 1) {
-      return OptionalLong.empty();
-    }
-    return OptionalLong.of(Math.max(0, end - offset(seen)));
-  }
-
   /**
    * Waits until the replica is connected and has caught up. The master may still be taking writes,
    * so the replica only has to reach the offset that the master had 10 ms earlier.
