@@ -69,10 +69,10 @@ class ArchitectureTest {
   @Test
   void theJobsShouldFormNoCycleWithEachOtherOrWithTheClassThatJoinsThem() {
     slices()
-        .matching(
-            "dev.millrace.aof.([append|base|check|compression|core|fetch|read|retention|start])")
+        .matching("dev.millrace.aof.(*)")
         .should()
         .beFreeOfCycles()
+        .ignoreDependency(resideInAnyPackage(CORE_AND_BELOW), resideInAnyPackage(CORE_AND_BELOW))
         .check(MODULE);
     noClasses()
         .that()

@@ -124,7 +124,7 @@ record Defaults(
   }
 
   /** Drops a rule's empty fields, and gives a zero its unit. */
-  private static String strictRule(String text) {
+  static String strictRule(String text) {
     return Stream.of(text.split(":", -1))
         .filter(field -> !field.isEmpty())
         .map(field -> field.matches("0+") ? "0m" : field)

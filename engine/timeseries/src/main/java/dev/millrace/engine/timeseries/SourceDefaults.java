@@ -1,5 +1,7 @@
 package dev.millrace.engine.timeseries;
 
+import static java.util.stream.Collectors.joining;
+
 import dev.millrace.engine.keyspace.SourceFacts;
 import dev.millrace.engine.value.SourceFact;
 import dev.millrace.engine.value.StockSource;
@@ -34,10 +36,20 @@ final class SourceDefaults implements SourceFact {
     for (Defaults.Setting setting : Defaults.Setting.values()) {
       String value = source.setting(setting.directive);
       if (!value.isEmpty() && !value.equals(setting.initial)) {
-        changed.add(setting.directive + "=" + value);
+        changed.add(setting.directive + "=" + strictForm(setting, value));
       }
     }
     return changed.toString();
+  }
+
+  /** Bases store the value, and it is compared as text with what a master reports later. */
+  private static String strictForm(Defaults.Setting setting, String value) {
+    return switch (setting) {
+      case IGNORE_MAX_VAL_DIFF -> value.replaceFirst("^\\+", "");
+      case COMPACTION_POLICY ->
+          Stream.of(value.split(";", -1)).map(Defaults::strictRule).collect(joining(";"));
+      default -> value;
+    };
   }
 
   @Override

@@ -143,12 +143,12 @@ class SeriesKeysTest {
   }
 
   @Test
-  void aStockMastersDefaultsShouldBeStoredAsItSpellsThem() throws Exception {
+  void aStockMastersDefaultsShouldBeStoredInOneSpelling() throws Exception {
     Map<String, String> changed =
         Map.of("ts-ignore-max-val-diff", "+1e+2", "ts-compaction-policy", "avg:1h:0;:max::10m:1h:");
 
     assertThat(new SourceDefaults().of(directive -> changed.getOrDefault(directive, "")))
-        .isEqualTo("ts-ignore-max-val-diff=+1e+2,ts-compaction-policy=avg:1h:0;:max::10m:1h:");
+        .isEqualTo("ts-ignore-max-val-diff=1e+2,ts-compaction-policy=avg:1h:0m;max:10m:1h");
   }
 
   @Test

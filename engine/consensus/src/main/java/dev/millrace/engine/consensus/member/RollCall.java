@@ -92,7 +92,7 @@ final class RollCall {
         new Message.Notice(Message.Kind.CONFIRM, known.id(), known.epoch(), self.node()),
         verdict -> {
           isAskingLeader = false;
-          if (verdict == Verdict.OK || verdict == Verdict.UNSUPPORTED) {
+          if (verdict == Verdict.OK) {
             confirm();
           }
         });
