@@ -17,6 +17,7 @@ public final class Background {
           Runtime.getRuntime().availableProcessors(),
           Thread.ofPlatform().daemon().name("background-", 1).factory());
 
+  /** The I/O to run. */
   @FunctionalInterface
   public interface Task {
     void run() throws IOException;
