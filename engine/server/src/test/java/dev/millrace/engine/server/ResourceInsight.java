@@ -89,7 +89,8 @@ public final class ResourceInsight {
     if (log == null) {
       return Stream.empty();
     }
-    Object set = get(get(log, "segments", Object.class), "pins", Object.class);
+    Object segments = get(get(log, "catalog", Object.class), "segments", Object.class);
+    Object set = get(segments, "pins", Object.class);
     return Stream.of((Pin[]) Objects.requireNonNull(get(set, "pins", AtomicReference.class).get()));
   }
 
