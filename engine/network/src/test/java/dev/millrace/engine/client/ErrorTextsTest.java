@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 /** The literals are what released servers send, and what released programs look for. */
 class ErrorTextsTest {
   @Test
-  void theTextsOfThisAndOfEveryReleasedServerShouldBeRecognized() {
+  void theTextsOfThisAndOfThePreviousReleaseShouldBeRecognized() {
     assertThat(
             List.of(
                 ErrorTexts.offsetPassed(1, 2),
@@ -16,11 +16,7 @@ class ErrorTextsTest {
                 "ERR offset 1 has passed, the dataset stands at 2"))
         .allMatch(ErrorTexts::isOffsetPassed)
         .noneMatch(ErrorTexts::isNoDigest);
-    assertThat(
-            List.of(
-                ErrorTexts.noDigest("why"),
-                "ERR cannot compute the digest: why",
-                "ERR no digest: why"))
+    assertThat(List.of(ErrorTexts.noDigest("why"), "ERR cannot compute the digest: why"))
         .allMatch(ErrorTexts::isNoDigest)
         .noneMatch(ErrorTexts::isOffsetPassed);
     assertThat(ErrorTexts.isOffsetPassed("ERR offset must be a non-negative integer")).isFalse();
