@@ -54,6 +54,9 @@
     <chronicle-queue.version>2026.4</chronicle-queue.version>
     <netty.version>4.2.22.Final</netty.version>
     <prometheus.version>1.10.0</prometheus.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
+    <gson.version>2.15.0</gson.version>
+    <commons-io.version>2.22.0</commons-io.version>
     <zstd-jni.version>1.6.0-2</zstd-jni.version>
     <datasketches.version>9.0.0</datasketches.version>
     <re2j.version>1.8</re2j.version>
@@ -246,6 +249,30 @@
         <groupId>io.prometheus</groupId>
         <artifactId>prometheus-metrics-exposition-textformats</artifactId>
         <version>${prometheus.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bc-jdk18on-bom</artifactId>
+        <version>${bouncycastle.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>com.google.code.gson</groupId>
+        <artifactId>gson</artifactId>
+        <version>${gson.version}</version>
+        <exclusions>
+          <exclusion>
+            <!-- Only the compiler reads them. -->
+            <groupId>com.google.errorprone</groupId>
+            <artifactId>error_prone_annotations</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>commons-io</groupId>
+        <artifactId>commons-io</artifactId>
+        <version>${commons-io.version}</version>
       </dependency>
       <dependency>
         <groupId>com.github.luben</groupId>

@@ -32,10 +32,8 @@
       <artifactId>millrace-tools</artifactId>
     </dependency>
     <dependency>
-      <!-- For writing the SBOM; it is not part of any package. -->
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
-      <version>2.14.0</version>
     </dependency>
     <dependency>
       <groupId>io.fabric8</groupId>

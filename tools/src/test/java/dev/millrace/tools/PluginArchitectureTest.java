@@ -70,18 +70,10 @@ class PluginArchitectureTest {
           "cluster",
           "aof backlog admin client command config following keyspace memory net pipeline promotion protocol pubsub replication rewrite snapshot statefile struct value");
 
-  /**
-   * An embedded server may run on a JVM with CVE-2026-114938, so the JDK's decoder gets only the
-   * operator's PEM files.
-   */
+  /** An embedded server may run on a JVM with CVE-2026-114938. */
   @ArchTest
-  static final ArchRule ONLY_PEM_FILES_REACH_THE_BASE64_DECODER_OF_THE_JDK =
-      noClasses()
-          .that()
-          .doNotHaveFullyQualifiedName(E + "tls.PemBlock")
-          .should()
-          .dependOnClassesThat()
-          .areAssignableTo(Base64.Decoder.class);
+  static final ArchRule NOTHING_USES_THE_BASE64_DECODER_OF_THE_JDK =
+      noClasses().should().dependOnClassesThat().areAssignableTo(Base64.Decoder.class);
 
   private static ArchRule plugin(String name, String allowed) {
     String[] packages =

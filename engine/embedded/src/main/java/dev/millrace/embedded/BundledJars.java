@@ -4,6 +4,7 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.net.MalformedURLException;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -14,7 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.jar.JarEntry;
@@ -24,25 +25,46 @@ import java.util.jar.JarFile;
  * The jars of the server and its libraries, which the build stores unchanged inside this artifact.
  * They are read as resources, so it does not matter how the application packages the artifact.
  *
- * <p>Immutable; any thread.
+ * <p>Threads: any.
  */
 final class BundledJars {
   /** The index resource, which lists the jars' resource names separated by colons. */
   private static final String INDEX = "META-INF/millrace/classpath";
 
-  private final Map<String, JarFile> jars = new LinkedHashMap<>();
+  private final ClassLoader application;
+  private final List<String> names;
+  private final Map<String, JarFile> opened = new HashMap<>();
 
-  private BundledJars() {}
+  private BundledJars(ClassLoader application, List<String> names) {
+    this.application = application;
+    this.names = names;
+  }
 
-  /** Opens all jars, for the life of the process. */
+  /** Opens the jars that every server needs, for the life of the process. */
   static BundledJars open(ClassLoader application) throws IOException {
-    BundledJars bundled = new BundledJars();
     try (InputStream index = resource(application, INDEX)) {
-      for (String name : new String(index.readAllBytes(), StandardCharsets.UTF_8).split(":")) {
-        bundled.jars.put(name, openCopy(application, name));
+      String names = new String(index.readAllBytes(), StandardCharsets.UTF_8);
+      BundledJars bundled = new BundledJars(application, List.of(names.split(":")));
+      for (String name : bundled.namesFor(INDEX)) {
+        bundled.jar(name);
       }
+      return bundled;
     }
-    return bundled;
+  }
+
+  /** The jars of Bouncy Castle are large, and only a server with TLS needs them. */
+  private List<String> namesFor(String entry) {
+    boolean isOfTls = entry.startsWith("org/bouncycastle/");
+    return names.stream().filter(name -> name.contains("/lib/bc") == isOfTls).toList();
+  }
+
+  private synchronized JarFile jar(String name) throws IOException {
+    JarFile jar = opened.get(name);
+    if (jar == null) {
+      jar = openCopy(application, name);
+      opened.put(name, jar);
+    }
+    return jar;
   }
 
   /**
@@ -76,12 +98,17 @@ final class BundledJars {
   /** Returns the URLs of all jar entries with this name, in class path order. */
   List<URL> find(String name) {
     List<URL> found = new ArrayList<>();
-    jars.forEach((jarName, jar) -> {
-      JarEntry entry = jar.getJarEntry(name);
-      if (entry != null) {
-        found.add(url("/" + jarName + "!/" + name, new EntryHandler(jar, entry)));
+    try {
+      for (String jarName : namesFor(name)) {
+        JarFile jar = jar(jarName);
+        JarEntry entry = jar.getJarEntry(name);
+        if (entry != null) {
+          found.add(url("/" + jarName + "!/" + name, new EntryHandler(jar, entry)));
+        }
       }
-    });
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
     return found;
   }
 

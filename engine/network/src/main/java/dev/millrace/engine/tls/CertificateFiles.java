@@ -4,7 +4,6 @@ import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.config.ConfigException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
@@ -13,6 +12,7 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.bouncycastle.util.io.pem.PemObject;
 
 /** Reads X.509 certificates from PEM files. */
 final class CertificateFiles {
@@ -33,20 +33,20 @@ final class CertificateFiles {
   /** Like {@link #read}, with the trust settings. */
   static List<Entry> entries(Path file) throws ConfigException {
     List<Entry> found = new ArrayList<>();
-    for (PemBlock block : PemBlock.read(file)) {
-      if (block.label().endsWith("CERTIFICATE")) {
+    for (PemObject block : PemFile.read(file)) {
+      if (block.getType().endsWith("CERTIFICATE")) {
         try {
-          ByteArrayInputStream content = new ByteArrayInputStream(block.content());
+          ByteArrayInputStream content = new ByteArrayInputStream(block.getContent());
           X509Certificate certificate =
               (X509Certificate)
                   CertificateFactory.getInstance("X.509").generateCertificate(content);
           found.add(
               new Entry(
                   certificate,
-                  block.label().startsWith("TRUSTED")
-                      ? TrustSettings.parse(ByteBuffer.wrap(content.readAllBytes()))
+                  block.getType().startsWith("TRUSTED")
+                      ? TrustSettings.of(block.getContent())
                       : TrustSettings.NONE));
-        } catch (CertificateException | RuntimeException e) {
+        } catch (CertificateException | IOException | RuntimeException e) {
           throw new ConfigException(file + " contains a corrupt certificate: " + e.getMessage());
         }
       }

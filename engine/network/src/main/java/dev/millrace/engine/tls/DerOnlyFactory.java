@@ -17,6 +17,8 @@ import java.util.Collection;
  * (CVE-2026-114938). The JVM of an embedded server may have neither the fix nor our flags.
  */
 final class DerOnlyFactory extends CertificateFactorySpi {
+  private static final int DER_SEQUENCE = 0x30;
+
   private final CertificateFactory factory;
 
   DerOnlyFactory(CertificateFactory factory) {
@@ -27,10 +29,10 @@ final class DerOnlyFactory extends CertificateFactorySpi {
   public Certificate engineGenerateCertificate(InputStream encoded) throws CertificateException {
     PushbackInputStream in = new PushbackInputStream(encoded);
     try {
-      if (in.read() != Der.SEQUENCE) {
+      if (in.read() != DER_SEQUENCE) {
         throw new CertificateException("the peer's certificate is not in DER format");
       }
-      in.unread(Der.SEQUENCE);
+      in.unread(DER_SEQUENCE);
     } catch (IOException e) {
       throw new CertificateException(e);
     }

@@ -1,9 +1,10 @@
 package dev.millrace.engine.tls;
 
 import dev.millrace.engine.config.ConfigException;
-import java.math.BigInteger;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import org.bouncycastle.asn1.ASN1Integer;
+import org.bouncycastle.asn1.ASN1Sequence;
+import org.bouncycastle.util.io.pem.PemObject;
 
 /**
  * Reads {@code tls-dh-params-file}. Java cannot be given a group, so the file decides only whether
@@ -16,11 +17,11 @@ final class DhParameters {
   private DhParameters() {}
 
   static boolean exceedJavasGroups(Path file) throws ConfigException {
-    for (PemBlock block : PemBlock.read(file)) {
-      if (block.label().endsWith("DH PARAMETERS")) {
+    for (PemObject block : PemFile.read(file)) {
+      if (block.getType().endsWith("DH PARAMETERS")) {
         try {
-          ByteBuffer fields = Der.next(ByteBuffer.wrap(block.content()), Der.SEQUENCE);
-          return new BigInteger(Der.bytes(fields, Der.INTEGER)).bitLength() > JAVA_BITS;
+          ASN1Sequence fields = ASN1Sequence.getInstance(block.getContent());
+          return ASN1Integer.getInstance(fields.getObjectAt(0)).getValue().bitLength() > JAVA_BITS;
         } catch (RuntimeException e) {
           throw new ConfigException(file + " contains corrupt DH parameters");
         }

@@ -2,25 +2,30 @@ package dev.millrace.engine.tls;
 
 import dev.millrace.engine.config.ConfigException;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.io.StringReader;
+import java.io.StringWriter;
+import java.math.BigInteger;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
-import java.security.spec.InvalidKeySpecException;
-import java.security.spec.PKCS8EncodedKeySpec;
-import java.util.Arrays;
-import java.util.HexFormat;
 import java.util.List;
-import java.util.Locale;
-import javax.crypto.Cipher;
-import javax.crypto.EncryptedPrivateKeyInfo;
-import javax.crypto.SecretKeyFactory;
-import javax.crypto.spec.IvParameterSpec;
-import javax.crypto.spec.PBEKeySpec;
-import javax.crypto.spec.SecretKeySpec;
+import org.bouncycastle.asn1.misc.MiscObjectIdentifiers;
+import org.bouncycastle.asn1.misc.ScryptParams;
+import org.bouncycastle.asn1.pkcs.KeyDerivationFunc;
+import org.bouncycastle.asn1.pkcs.PBES2Parameters;
+import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
+import org.bouncycastle.jce.provider.BouncyCastleProvider;
+import org.bouncycastle.openssl.PEMEncryptedKeyPair;
+import org.bouncycastle.openssl.PEMKeyPair;
+import org.bouncycastle.openssl.PEMParser;
+import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
+import org.bouncycastle.openssl.jcajce.JcePEMDecryptorProviderBuilder;
+import org.bouncycastle.pkcs.PKCS8EncryptedPrivateKeyInfo;
+import org.bouncycastle.pkcs.PKCSException;
+import org.bouncycastle.pkcs.jcajce.JcePKCSPBEInputDecryptorProviderBuilder;
+import org.bouncycastle.util.io.pem.PemObject;
+import org.bouncycastle.util.io.pem.PemWriter;
 
 /**
  * Reads a private key in any format that {@code openssl} writes: PKCS#8 or the legacy RSA and EC
@@ -28,6 +33,9 @@ import javax.crypto.spec.SecretKeySpec;
  */
 final class PrivateKeyFile {
   private static final List<String> ALGORITHMS = List.of("RSA", "EC", "EdDSA", "RSASSA-PSS");
+
+  /** The server's heap is small, and the server exits when it is full. */
+  private static final BigInteger SCRYPT_BYTES_MAX = BigInteger.valueOf(64 << 20);
 
   private PrivateKeyFile() {}
 
@@ -37,104 +45,80 @@ final class PrivateKeyFile {
    * @param password empty for none
    */
   static PrivateKey read(Path file, String password) throws ConfigException {
-    for (PemBlock block : PemBlock.read(file)) {
-      if (block.label().endsWith("PRIVATE KEY")) {
-        return read(file, block, password);
+    PemObject block =
+        PemFile.read(file).stream()
+            .filter(each -> each.getType().endsWith("PRIVATE KEY"))
+            .findFirst()
+            .orElseThrow(() -> new ConfigException(file + " contains no private key"));
+    try {
+      Object parsed = parse(block);
+      PrivateKeyInfo info =
+          switch (parsed) {
+            case PrivateKeyInfo plain -> plain;
+            case PEMKeyPair legacy -> legacy.getPrivateKeyInfo();
+            default -> decrypt(file, parsed, password.toCharArray());
+          };
+      PrivateKey key = new JcaPEMKeyConverter().getPrivateKey(info);
+      if (!ALGORITHMS.contains(key.getAlgorithm())) {
+        throw new IOException("the key algorithm is not one of " + ALGORITHMS);
       }
+      return key;
+    } catch (IOException | RuntimeException e) {
+      throw new ConfigException(file + " contains no usable private key: " + e.getMessage());
     }
-    throw new ConfigException(file + " contains no private key");
   }
 
-  private static PrivateKey read(Path file, PemBlock block, String password)
+  /** The parser gets only this block, because it refuses others, such as DH parameters. */
+  private static Object parse(PemObject block) throws IOException {
+    StringWriter text = new StringWriter();
+    try (PemWriter writer = new PemWriter(text)) {
+      writer.writeObject(block);
+    }
+    try (PEMParser parser = new PEMParser(new StringReader(text.toString()))) {
+      return parser.readObject();
+    }
+  }
+
+  private static PrivateKeyInfo decrypt(Path file, Object encrypted, char[] password)
       throws ConfigException {
-    boolean encrypted = block.encryption() != null || block.label().equals("ENCRYPTED PRIVATE KEY");
-    if (encrypted && password.isEmpty()) {
+    if (password.length == 0) {
       throw new ConfigException(file + " is encrypted, but no passphrase is configured for it");
     }
+    BouncyCastleProvider ciphers = new BouncyCastleProvider();
     try {
-      String encryption = block.encryption();
-      byte[] key =
-          encryption == null ? block.content() : decrypt(block.content(), encryption, password);
-      return switch (block.label()) {
-        case "ENCRYPTED PRIVATE KEY" -> parse(decrypt(key, password));
-        case "RSA PRIVATE KEY" -> parse(new PKCS8EncodedKeySpec(Der.rsaToPkcs8(key)));
-        case "EC PRIVATE KEY" -> parse(new PKCS8EncodedKeySpec(Der.ecToPkcs8(key)));
-        default -> parse(new PKCS8EncodedKeySpec(key));
-      };
-    } catch (NoSuchAlgorithmException e) {
+      if (encrypted instanceof PKCS8EncryptedPrivateKeyInfo pkcs8) {
+        if (scryptBytes(pkcs8.getEncryptionAlgorithm()).compareTo(SCRYPT_BYTES_MAX) > 0) {
+          throw new ConfigException(
+              file + " needs over 64 MB to be decrypted: convert it with openssl pkey -aes256");
+        }
+        return pkcs8.decryptPrivateKeyInfo(
+            new JcePKCSPBEInputDecryptorProviderBuilder().setProvider(ciphers).build(password));
+      }
+      return ((PEMEncryptedKeyPair) encrypted)
+          .decryptKeyPair(new JcePEMDecryptorProviderBuilder().setProvider(ciphers).build(password))
+          .getPrivateKeyInfo();
+    } catch (IOException | PKCSException | RuntimeException e) {
       throw new ConfigException(
           file
-              + " is encrypted in an unsupported way ("
+              + " cannot be decrypted: check its passphrase, or convert it with openssl pkey"
+              + " -aes256 ("
               + e.getMessage()
-              + "): convert it with openssl pkey -aes256");
-    } catch (GeneralSecurityException | IOException | RuntimeException e) {
-      throw new ConfigException(
-          encrypted
-              ? file + " cannot be decrypted: check its passphrase"
-              : file + " contains no usable private key: " + e.getMessage());
+              + ")");
     }
   }
 
-  private static PrivateKey parse(PKCS8EncodedKeySpec key) throws GeneralSecurityException {
-    for (String algorithm : ALGORITHMS) {
-      try {
-        return KeyFactory.getInstance(algorithm).generatePrivate(key);
-      } catch (InvalidKeySpecException another) {
-        // Try the next algorithm.
-      }
+  /** The memory that deriving the key takes; 0 for other functions than scrypt. */
+  private static BigInteger scryptBytes(AlgorithmIdentifier scheme) {
+    if (!scheme.getAlgorithm().equals(PKCSObjectIdentifiers.id_PBES2)) {
+      return BigInteger.ZERO;
     }
-    throw new InvalidKeySpecException("the key algorithm is not one of " + ALGORITHMS);
-  }
-
-  private static PKCS8EncodedKeySpec decrypt(byte[] key, String password)
-      throws GeneralSecurityException, IOException {
-    byte[] decrypted = Pbes2Key.decrypt(key, password);
-    if (decrypted != null) {
-      return new PKCS8EncodedKeySpec(decrypted);
+    KeyDerivationFunc function =
+        PBES2Parameters.getInstance(scheme.getParameters()).getKeyDerivationFunc();
+    if (!function.getAlgorithm().equals(MiscObjectIdentifiers.id_scrypt)) {
+      return BigInteger.ZERO;
     }
-    EncryptedPrivateKeyInfo info = new EncryptedPrivateKeyInfo(key);
-    String name = info.getAlgName();
-    Cipher cipher = Cipher.getInstance(name);
-    cipher.init(
-        Cipher.DECRYPT_MODE,
-        SecretKeyFactory.getInstance(name).generateSecret(new PBEKeySpec(password.toCharArray())),
-        info.getAlgParameters());
-    return info.getKeySpec(cipher);
-  }
-
-  /** Decrypts a legacy {@code Proc-Type: 4,ENCRYPTED} key, using OpenSSL's own key derivation. */
-  private static byte[] decrypt(byte[] key, String encryption, String password)
-      throws GeneralSecurityException {
-    String[] cipherAndIv = encryption.split(",", 2);
-    String name = cipherAndIv[0].toUpperCase(Locale.ROOT);
-    byte[] iv = HexFormat.of().parseHex(cipherAndIv[1].strip());
-    boolean triple = name.equals("DES-EDE3-CBC");
-    if (!triple && !name.matches("AES-(128|192|256)-CBC")) {
-      throw new NoSuchAlgorithmException("the cipher " + name);
-    }
-    int keyBytes = triple ? 24 : Integer.parseInt(name.substring(4, 7)) / 8;
-    Cipher cipher = Cipher.getInstance(triple ? "DESede/CBC/PKCS5Padding" : "AES/CBC/PKCS5Padding");
-    cipher.init(
-        Cipher.DECRYPT_MODE,
-        new SecretKeySpec(stretch(password, iv, keyBytes), triple ? "DESede" : "AES"),
-        new IvParameterSpec(iv));
-    return cipher.doFinal(key);
-  }
-
-  private static byte[] stretch(String password, byte[] iv, int bytes)
-      throws GeneralSecurityException {
-    MessageDigest digest = MessageDigest.getInstance("MD5");
-    byte[] stretched = new byte[0];
-    byte[] last = new byte[0];
-    while (stretched.length < bytes) {
-      digest.update(last);
-      digest.update(password.getBytes(StandardCharsets.UTF_8));
-      digest.update(iv, 0, 8);
-      last = digest.digest();
-      int at = stretched.length;
-      stretched = Arrays.copyOf(stretched, at + last.length);
-      System.arraycopy(last, 0, stretched, at, last.length);
-    }
-    return Arrays.copyOf(stretched, bytes);
+    ScryptParams scrypt = ScryptParams.getInstance(function.getParameters());
+    BigInteger blocks = scrypt.getCostParameter().max(scrypt.getParallelizationParameter());
+    return blocks.multiply(scrypt.getBlockSize()).multiply(BigInteger.valueOf(128));
   }
 }

@@ -39,7 +39,7 @@ final class ServerAotCache {
    */
   private static final Pattern TEST_ONLY_JARS =
       Pattern.compile(
-          "/(junit|archunit|assertj-core|awaitility|jcstress|byte-buddy|jedis|commons-pool2|json|gson"
+          "/(junit|archunit|assertj-core|awaitility|jcstress|byte-buddy|jedis|commons-pool2|json"
               + "|lettuce-core|reactor-core|redisson|rxjava|kryo|snakeyaml|jodd-util|cache-api)/");
 
   private static final int SHUTDOWN_SECONDS = 60;

@@ -40,6 +40,7 @@ class PrivateKeyFileTest {
     "rsa, rsa-pkcs8-des3",
     "rsa, rsa-pkcs8-scrypt",
     "ec, ec-pkcs8-aes192",
+    "ec, ec-pkcs8-camellia",
     "ec, ec-pkcs8-pbes2-des3",
     "ec, ec-sec1",
     "ec, ec-sec1-aes128"
@@ -61,11 +62,11 @@ class PrivateKeyFileTest {
     assertRefused(encrypted, "", " is encrypted, but no passphrase is configured for it");
     assertRefused(encrypted, "wrong", " cannot be decrypted: check its passphrase");
     assertRefused(key("ec-sec1-aes128"), "wrong", " cannot be decrypted: check its passphrase");
-    assertRefused(key("ec-pkcs8-camellia"), PASSWORD, " is encrypted in an unsupported way");
+    assertRefused(key("ec-pkcs8-costly-scrypt"), PASSWORD, " needs over 64 MB to be decrypted");
     assertRefused(directory.resolve("none"), "", ": No such file or directory");
     assertRefused(write(directory, "hello"), "", " contains no private key");
     assertRefused(
-        write(directory, "-----BEGIN PRIVATE KEY-----\nAAAA\n"), "", " is truncated inside its");
+        write(directory, "-----BEGIN PRIVATE KEY-----\nAAAA\n"), "", " is truncated or corrupt");
     assertRefused(
         write(directory, "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n"),
         "",

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests PEM bundles made by concatenating files. */
-class PemBlockTest {
+class PemFileTest {
   private static final String BLOCK =
       "-----BEGIN CERTIFICATE-----\nAAEC\n-----END CERTIFICATE-----";
 
@@ -27,9 +27,9 @@ class PemBlockTest {
       for (String end : List.of("", "\n", "\r\n")) {
         Files.writeString(file, mark + BLOCK + end, first);
         Files.writeString(file, mark + BLOCK + end, second, StandardOpenOption.APPEND);
-        assertThat(PemBlock.read(file))
+        assertThat(PemFile.read(file))
             .hasSize(2)
-            .allSatisfy(block -> assertThat(block.content()).containsExactly(0, 1, 2));
+            .allSatisfy(block -> assertThat(block.getContent()).containsExactly(0, 1, 2));
       }
     }
   }
@@ -37,6 +37,6 @@ class PemBlockTest {
   @Test
   void shouldIgnoreABlockThatIsCommentedOut() throws Exception {
     Path file = Files.writeString(directory.resolve("bundle"), "# " + BLOCK + "\n" + BLOCK);
-    assertThat(PemBlock.read(file)).hasSize(1);
+    assertThat(PemFile.read(file)).hasSize(1);
   }
 }
