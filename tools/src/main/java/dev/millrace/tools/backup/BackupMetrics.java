@@ -1,18 +1,26 @@
 package dev.millrace.tools.backup;
 
+import static dev.millrace.engine.protocol.PrometheusText.MetricType.COUNTER;
+import static dev.millrace.engine.protocol.PrometheusText.MetricType.GAUGE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.millrace.aof.files.FileErrors;
+import dev.millrace.engine.protocol.PrometheusText;
+import dev.millrace.engine.protocol.PrometheusText.MetricType;
 import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.store.RequestCounts;
 import dev.millrace.tools.store.RequestCounts.Operation;
+import io.prometheus.metrics.model.snapshots.Labels;
+import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Each scrape has a thread of its own.
  */
 final class BackupMetrics implements AutoCloseable {
-  private final String identity;
+  private final Labels identity;
   private final Map<String, ShardBackup> backups;
   private final RequestCounts requests;
   private final long startMillis = System.currentTimeMillis();
@@ -38,17 +46,9 @@ final class BackupMetrics implements AutoCloseable {
       Map<String, ShardBackup> backups,
       RequestCounts requests) {
     identity =
-        "{deployment="
-            + quoted(deployment)
-            + ",destination="
-            + quoted(destination.replaceAll("/+$", ""))
-            + "}";
+        Labels.of("deployment", deployment, "destination", destination.replaceAll("/+$", ""));
     this.backups = backups;
     this.requests = requests;
-  }
-
-  private static String quoted(String label) {
-    return "\"" + label.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n") + "\"";
   }
 
   void listen(Address address) throws IOException {
@@ -76,35 +76,34 @@ final class BackupMetrics implements AutoCloseable {
    * started. A lag alert therefore also fires if the first snapshot never arrives.
    */
   private String text(long nowMillis) throws IOException {
-    Map<String, Long> lags = new TreeMap<>();
+    Map<Labels, Double> lags = new HashMap<>();
     for (Map.Entry<String, ShardBackup> shard : backups.entrySet()) {
-      lags.put(
-          "{shard=\"" + shard.getKey() + "\"}",
-          shard.getValue().lagMillis(nowMillis, startMillis) / 1000);
+      long seconds = shard.getValue().lagMillis(nowMillis, startMillis) / 1000;
+      lags.put(Labels.of("shard", shard.getKey()), (double) seconds);
     }
+    List<MetricSnapshot> metrics =
+        new ArrayList<>(
+            List.of(
+                gauge(
+                    "active",
+                    "1 if this process writes the backup, 0 while it is a standby.",
+                    lags.isEmpty() ? 0 : 1),
+                metric(
+                    GAUGE, "info", "Always 1; the labels name the backup.", Map.of(identity, 1.0)),
+                metric(
+                    GAUGE, "lag_seconds", "Time since the last moment that can be restored.", lags),
+                counter("requests", "Requests to the bucket, retries included.", requests::sent),
+                counter(
+                    "failed_requests", "Requests to the bucket that failed.", requests::failed)));
     long uploadSeconds = requests.lastUploadMillis() / 1000;
-    return family(
-            "active",
-            "gauge",
-            "1 if this process writes the backup, 0 while it is a standby.",
-            Map.of("", lags.isEmpty() ? 0L : 1L))
-        + family("info", "gauge", "Always 1; the labels name the backup.", Map.of(identity, 1L))
-        + family("lag_seconds", "gauge", "Time since the last moment that can be restored.", lags)
-        + family(
-            "last_upload_timestamp_seconds",
-            "gauge",
-            "When an object was last written to the bucket.",
-            uploadSeconds == 0 ? Map.of() : Map.of("", uploadSeconds))
-        + family(
-            "requests_total",
-            "counter",
-            "Requests to the bucket, retries included.",
-            byOperation(requests::sent))
-        + family(
-            "failed_requests_total",
-            "counter",
-            "Requests to the bucket that failed.",
-            byOperation(requests::failed));
+    if (uploadSeconds != 0) {
+      metrics.add(
+          gauge(
+              "last_upload_timestamp_seconds",
+              "When an object was last written to the bucket.",
+              uploadSeconds));
+    }
+    return PrometheusText.of(metrics);
   }
 
   private void reply(HttpExchange exchange) throws IOException {
@@ -117,7 +116,7 @@ final class BackupMetrics implements AutoCloseable {
         status = 500;
         body = FileErrors.of(e).getBytes(UTF_8);
       }
-      exchange.getResponseHeaders().set("Content-Type", "text/plain; version=0.0.4; charset=utf-8");
+      exchange.getResponseHeaders().set("Content-Type", PrometheusText.CONTENT_TYPE);
       if (exchange.getRequestMethod().equals("HEAD")) {
         exchange.sendResponseHeaders(status, -1);
       } else {
@@ -127,22 +126,23 @@ final class BackupMetrics implements AutoCloseable {
     }
   }
 
-  private static Map<String, Long> byOperation(ToLongFunction<Operation> count) {
-    Map<String, Long> samples = new TreeMap<>();
-    for (Operation operation : Operation.values()) {
-      samples.put(
-          "{operation=\"" + operation.name().toLowerCase(Locale.ROOT) + "\"}",
-          count.applyAsLong(operation));
-    }
-    return samples;
+  static MetricSnapshot gauge(String suffix, String help, long value) {
+    return metric(GAUGE, suffix, help, Map.of(Labels.EMPTY, (double) value));
   }
 
-  private static String family(
-      String suffix, String type, String help, Map<String, Long> byLabels) {
-    String name = "millrace_backup_" + suffix;
-    StringBuilder text =
-        new StringBuilder("# HELP " + name + " " + help + "\n# TYPE " + name + " " + type + "\n");
-    byLabels.forEach((labels, value) -> text.append(name + labels + " " + value + "\n"));
-    return text.toString();
+  private static MetricSnapshot counter(
+      String suffix, String help, ToLongFunction<Operation> count) {
+    Map<Labels, Double> series = new HashMap<>();
+    for (Operation operation : Operation.values()) {
+      series.put(
+          Labels.of("operation", operation.name().toLowerCase(Locale.ROOT)),
+          (double) count.applyAsLong(operation));
+    }
+    return metric(COUNTER, suffix, help, series);
+  }
+
+  private static MetricSnapshot metric(
+      MetricType type, String suffix, String help, Map<Labels, Double> series) {
+    return PrometheusText.metric(type, "millrace_backup_" + suffix, help, series);
   }
 }

@@ -1,7 +1,10 @@
 package dev.millrace.tools.backup;
 
+import static dev.millrace.tools.backup.BackupMetrics.gauge;
+
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.TimeMark;
+import dev.millrace.engine.protocol.PrometheusText;
 import dev.millrace.tools.aof.BackupOwner;
 import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.BranchTimes;
@@ -13,6 +16,7 @@ import dev.millrace.tools.aof.Timeline;
 import dev.millrace.tools.backup.target.RetentionOptions;
 import dev.millrace.tools.restore.LostShard;
 import dev.millrace.tools.restore.SlotHistory;
+import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
@@ -78,7 +82,8 @@ public final class StatusCommand implements Callable<Integer> {
       return print(location);
     } catch (IOException | UncheckedIOException e) {
       if (prometheus) {
-        okGauge(false);
+        out.print(PrometheusText.of(List.of(okGauge(false))));
+        out.flush();
       }
       throw e;
     }
@@ -118,11 +123,21 @@ public final class StatusCommand implements Callable<Integer> {
     long bytes = location.bytes();
     String status = problems > 0 ? "incomplete" : ageSeconds > ageMax.toSeconds() ? "stale" : "ok";
     if (prometheus) {
-      okGauge(status.equals("ok"));
-      gauge("age_seconds", "Time since the last moment that can be restored.", ageSeconds);
-      gauge("end_timestamp_seconds", "The last moment that can be restored.", endMillis / 1000);
-      gauge("size_bytes", "Size of the backup.", bytes);
-      gauge("gaps", "Periods that cannot be restored by time.", gaps);
+      out.print(
+          PrometheusText.of(
+              List.of(
+                  okGauge(status.equals("ok")),
+                  gauge(
+                      "age_seconds",
+                      "Time since the last moment that can be restored.",
+                      ageSeconds),
+                  gauge(
+                      "end_timestamp_seconds",
+                      "The last moment that can be restored.",
+                      endMillis / 1000),
+                  gauge("size_bytes", "Size of the backup.", bytes),
+                  gauge("gaps", "Periods that cannot be restored by time.", gaps))));
+      out.flush();
     } else {
       lines.forEach(out::println);
       out.println("age     " + (endMillis == 0 ? "unknown" : ageSeconds + " s"));
@@ -218,14 +233,7 @@ public final class StatusCommand implements Callable<Integer> {
     lines.add("gap     " + Moment.of(fromMillis) + " to " + Moment.of(toMillis) + "  " + why);
   }
 
-  private void okGauge(boolean ok) {
-    gauge("ok", "1 if the backup is recent and no file is missing.", ok ? 1 : 0);
-  }
-
-  private void gauge(String name, String help, long value) {
-    String metric = "millrace_backup_" + name;
-    out.println("# HELP " + metric + " " + help);
-    out.println("# TYPE " + metric + " gauge");
-    out.println(metric + " " + value);
+  private static MetricSnapshot okGauge(boolean ok) {
+    return gauge("ok", "1 if the backup is recent and no file is missing.", ok ? 1 : 0);
   }
 }

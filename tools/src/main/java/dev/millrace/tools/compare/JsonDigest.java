@@ -3,9 +3,15 @@ package dev.millrace.tools.compare;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.gson.JsonParser;
+import com.google.gson.stream.JsonReader;
+import java.io.IOException;
+import java.io.StringReader;
+import java.io.UncheckedIOException;
 import java.math.BigInteger;
-import java.util.HexFormat;
 import java.util.function.IntToLongFunction;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -18,81 +24,70 @@ import java.util.regex.Pattern;
 final class JsonDigest {
   private static final Pattern INTEGER = Pattern.compile("0|-?[1-9]\\d{0,19}");
 
-  private final String text;
-  private final Reading into;
-  private int at;
+  /** Matches an escaped backslash, or a run of escapes of characters beyond ASCII. */
+  private static final Pattern ESCAPES =
+      Pattern.compile("\\\\\\\\|(?:\\\\u(?!00[0-7])\\p{XDigit}{4})++");
 
+  private final JsonReader json;
+  private final Reading into;
+
+  /** The text has one char per byte, and stays so, because it need not be valid UTF-8. */
   JsonDigest(String text, Reading into) {
-    this.text = text;
+    json = new JsonReader(new StringReader(ESCAPES.matcher(text).replaceAll(JsonDigest::asBytes)));
+    json.setNestingLimit(Integer.MAX_VALUE);
     this.into = into;
+  }
+
+  private static String asBytes(MatchResult escapes) {
+    String spelled = escapes.group();
+    if (spelled.charAt(1) != 'u') {
+      return Matcher.quoteReplacement(spelled);
+    }
+    String chars = JsonParser.parseString('"' + spelled + '"').getAsString();
+    return new String(chars.getBytes(UTF_8), ISO_8859_1);
   }
 
   /** Digests the elements of the array that comes next. */
   void elements(IntToLongFunction locationOfIndex) {
-    at++;
-    for (int i = 0; !skip("]"); i++) {
-      value(locationOfIndex.applyAsLong(i));
-      skip(",");
+    try {
+      json.beginArray();
+      for (int i = 0; json.hasNext(); i++) {
+        value(locationOfIndex.applyAsLong(i));
+      }
+      json.endArray();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
-  private void value(long location) {
-    switch (text.charAt(at)) {
-      case '[' -> {
+  private void value(long location) throws IOException {
+    switch (json.peek()) {
+      case BEGIN_ARRAY -> {
         into.add(Aspect.VALUE, location, '[');
         elements(i -> Reading.hash(location, i));
       }
-      case '{' -> {
+      case BEGIN_OBJECT -> {
         into.add(Aspect.VALUE, location, '{');
-        at++;
-        while (!skip("}")) {
-          String name = string();
-          skip(":");
-          value(Reading.hash(location, name));
-          skip(",");
+        json.beginObject();
+        while (json.hasNext()) {
+          value(Reading.hash(location, json.nextName()));
         }
+        json.endObject();
       }
-      case '"' -> into.add(Aspect.VALUE, location, '"', string());
-      default -> into.add(Aspect.VALUE, location, literal());
+      case STRING -> into.add(Aspect.VALUE, location, '"', json.nextString());
+      case NUMBER -> into.add(Aspect.VALUE, location, normalized(json.nextString()));
+      case BOOLEAN -> into.add(Aspect.VALUE, location, Boolean.toString(json.nextBoolean()));
+      default -> {
+        json.nextNull();
+        into.add(Aspect.VALUE, location, "null");
+      }
     }
   }
 
-  /** Returns the string's UTF-8, with one byte per char. */
-  private String string() {
-    StringBuilder bytes = new StringBuilder();
-    at++;
-    while (!skip("\"")) {
-      if (text.startsWith("\\u", at)) {
-        StringBuilder units = new StringBuilder();
-        for (; skip("\\u"); at += 4) {
-          units.append((char) HexFormat.fromHexDigits(text, at, at + 4));
-        }
-        bytes.append(new String(units.toString().getBytes(UTF_8), ISO_8859_1));
-      } else if (skip("\\")) {
-        bytes.append("\"\\/\b\f\n\r\t".charAt("\"\\/bfnrt".indexOf(text.charAt(at++))));
-      } else {
-        bytes.append(text.charAt(at++));
-      }
-    }
-    return bytes.toString();
-  }
-
-  private String literal() {
-    int start = at;
-    while (",]}".indexOf(text.charAt(at)) < 0) {
-      at++;
-    }
-    String word = text.substring(start, at);
+  private static String normalized(String number) {
     boolean isExact =
-        Character.isLetter(word.charAt(0))
-            || (INTEGER.matcher(word).matches()
-                && new BigInteger(word).bitLength() <= (word.startsWith("-") ? 63 : 64));
-    return isExact ? word : Double.toString(Double.parseDouble(word));
-  }
-
-  private boolean skip(String expected) {
-    boolean isNext = text.startsWith(expected, at);
-    at += isNext ? expected.length() : 0;
-    return isNext;
+        INTEGER.matcher(number).matches()
+            && new BigInteger(number).bitLength() <= (number.startsWith("-") ? 63 : 64);
+    return isExact ? number : Double.toString(Double.parseDouble(number));
   }
 }

@@ -1,5 +1,8 @@
 package dev.millrace.engine.web;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.handler.codec.base64.Base64;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.util.NetUtil;
@@ -7,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 
 /**
  * Decides who may read the metrics and the status page.
@@ -15,6 +19,10 @@ import java.util.function.Supplier;
  * @param password the current {@code http-password}; empty for none
  */
 record Access(String boundHost, boolean isLoopback, Supplier<byte[]> password) {
+  /** Padding is optional. */
+  private static final Pattern BASE64 =
+      Pattern.compile("(?:[A-Za-z0-9+/]{4})*+(?:[A-Za-z0-9+/]{2}(?:==|[A-Za-z0-9+/]=?)?)?");
+
   /** Returns the error response if the request is denied; empty if it is allowed. */
   Optional<Response> refusal(HttpHeaders headers) {
     if (isLoopback && !headers.getAll("Host").stream().allMatch(this::isLocal)) {
@@ -57,8 +65,19 @@ record Access(String boundHost, boolean isLoopback, Supplier<byte[]> password) {
     return password.getBytes(StandardCharsets.ISO_8859_1);
   }
 
+  /**
+   * Uses Netty's decoder. The JDK's can corrupt the heap unless the JVM is patched or runs without
+   * its intrinsic (CVE-2026-114938), and an embedded server controls neither.
+   */
   private static String basicPassword(String encoded) {
-    String pair = Base64Text.decode(encoded).orElse("");
+    if (!BASE64.matcher(encoded).matches()) {
+      return "";
+    }
+    String padded = encoded + "=".repeat(-encoded.length() & 3);
+    ByteBuf decoded =
+        Base64.decode(Unpooled.wrappedBuffer(padded.getBytes(StandardCharsets.US_ASCII)));
+    String pair = decoded.toString(StandardCharsets.ISO_8859_1);
+    decoded.release();
     return pair.substring(pair.indexOf(':') + 1);
   }
 }

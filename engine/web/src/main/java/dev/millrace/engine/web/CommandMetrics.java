@@ -2,7 +2,7 @@ package dev.millrace.engine.web;
 
 import static dev.millrace.engine.web.Exposition.labels;
 
-import dev.millrace.engine.web.Exposition.MetricType;
+import dev.millrace.engine.protocol.PrometheusText.MetricType;
 import io.prometheus.metrics.model.snapshots.ClassicHistogramBuckets;
 import io.prometheus.metrics.model.snapshots.Labels;
 import java.util.HashMap;

@@ -1,28 +1,17 @@
 package dev.millrace.engine.web;
 
-import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
+import dev.millrace.engine.protocol.PrometheusText;
+import dev.millrace.engine.protocol.PrometheusText.MetricType;
 import io.prometheus.metrics.model.snapshots.ClassicHistogramBuckets;
-import io.prometheus.metrics.model.snapshots.CounterSnapshot;
-import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
-import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
-import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.HistogramSnapshot;
 import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
-import io.prometheus.metrics.model.snapshots.MetricSnapshots;
-import io.prometheus.metrics.model.snapshots.UnknownSnapshot;
-import io.prometheus.metrics.model.snapshots.UnknownSnapshot.UnknownDataPointSnapshot;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 
 /**
  * Collects the series of one scrape and writes them in Prometheus's text format. It keeps series
@@ -32,25 +21,9 @@ import java.util.regex.Pattern;
  */
 final class Exposition {
   /**
-   * Matches a sample value at the end of a line. Labels never match, because their newlines are
-   * escaped.
-   */
-  private static final Pattern SAMPLE_VALUE = Pattern.compile(" (-?\\d+\\.\\d+(?:E\\d+)?)(?=\\n)");
-
-  /**
    * The maximum number of series per metric. It leaves room for three percentiles of every command.
    */
   static final int SERIES_MAX = 2000;
-
-  /**
-   * The Prometheus metric type. Some established metrics have a name or labels that break the
-   * conventions for their type, so they are exported as {@code UNTYPED}.
-   */
-  enum MetricType {
-    GAUGE,
-    COUNTER,
-    UNTYPED
-  }
 
   private record Family(MetricType type, String help, Map<Labels, Double> series) {}
 
@@ -114,51 +87,10 @@ final class Exposition {
         "Series over the limit per metric in this scrape.",
         (double) dropped);
     List<MetricSnapshot> snapshots = new ArrayList<>();
-    families.forEach((name, family) -> snapshots.add(snapshot(name, family)));
+    families.forEach((name, family) ->
+        snapshots.add(PrometheusText.metric(family.type(), name, family.help(), family.series())));
     histograms.values().forEach(histogram -> snapshots.add(histogram.build()));
-    PrometheusTextFormatWriter writer = PrometheusTextFormatWriter.create();
-    ByteArrayOutputStream text = new ByteArrayOutputStream();
-    try {
-      writer.write(text, new MetricSnapshots(snapshots));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    return Response.ok(writer.getContentType(), withPlainIntegers(text));
-  }
-
-  /**
-   * Rewrites sample values such as 0.0 and 1.2345678E7 as 0 and 12345678. Earlier releases used the
-   * plain form, and shell scripts compare it as text or as integers.
-   */
-  private static byte[] withPlainIntegers(ByteArrayOutputStream text) {
-    return SAMPLE_VALUE
-        .matcher(text.toString(StandardCharsets.UTF_8))
-        .replaceAll(
-            value -> " " + new BigDecimal(value.group(1)).stripTrailingZeros().toPlainString())
-        .getBytes(StandardCharsets.UTF_8);
-  }
-
-  private static MetricSnapshot snapshot(String name, Family family) {
-    Map<Labels, Double> series = family.series();
-    return switch (family.type()) {
-      case GAUGE -> {
-        GaugeSnapshot.Builder gauge = GaugeSnapshot.builder().name(name).help(family.help());
-        series.forEach(
-            (labels, value) -> gauge.dataPoint(new GaugeDataPointSnapshot(value, labels, null)));
-        yield gauge.build();
-      }
-      case COUNTER -> {
-        CounterSnapshot.Builder counter = CounterSnapshot.builder().name(name).help(family.help());
-        series.forEach((labels, value) ->
-            counter.dataPoint(new CounterDataPointSnapshot(value, labels, null, 0)));
-        yield counter.build();
-      }
-      case UNTYPED -> {
-        UnknownSnapshot.Builder untyped = UnknownSnapshot.builder().name(name).help(family.help());
-        series.forEach((labels, value) ->
-            untyped.dataPoint(new UnknownDataPointSnapshot(value, labels, null)));
-        yield untyped.build();
-      }
-    };
+    return Response.ok(
+        PrometheusText.CONTENT_TYPE, PrometheusText.of(snapshots).getBytes(StandardCharsets.UTF_8));
   }
 }

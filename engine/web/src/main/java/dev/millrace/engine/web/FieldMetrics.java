@@ -1,6 +1,6 @@
 package dev.millrace.engine.web;
 
-import dev.millrace.engine.web.Exposition.MetricType;
+import dev.millrace.engine.protocol.PrometheusText.MetricType;
 import io.prometheus.metrics.model.snapshots.Labels;
 import java.util.List;
 import java.util.Map;

@@ -15,7 +15,7 @@ record Response(HttpResponseStatus status, String contentType, byte[] body) {
   }
 
   static Response json(Object content) {
-    return ok("application/json", Json.of(content).getBytes(StandardCharsets.US_ASCII));
+    return ok("application/json", Json.of(content).getBytes(StandardCharsets.UTF_8));
   }
 
   static Response line(HttpResponseStatus status, String text) {
