@@ -8,12 +8,16 @@ import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.tools.aof.Branch;
+import dev.millrace.tools.aof.LiveFiles;
+import dev.millrace.tools.aof.Location;
+import dev.millrace.tools.aof.RestorePoint;
 import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.resp.ErrorReply;
 import dev.millrace.tools.resp.InfoText;
 import dev.millrace.tools.resp.Login;
 import dev.millrace.tools.resp.RespConnection;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 
 /**
@@ -26,6 +30,27 @@ import java.util.List;
 record NewReplica(Login login, Address master) {
   private static final int REPLY_SECONDS_MAX = 10;
   private static final String GAP_SETTING = "repl-log-max-gap-percent";
+
+  /** Makes {@code data} the directory of the new replica. */
+  void restore(Location location, Path data, LiveFiles files, boolean dryRun, RestoreOutput out)
+      throws IOException {
+    Branch branch = location.timeline().newest();
+    ServerHistory.Shared start = startIn(branch);
+    RestorePoint point = RestorePoint.verified(branch, start.offset(), null);
+    point.holdIn(files);
+    RestoredDirectory.requireSupported(point, out::note);
+    // The master may have lost writes while we downloaded the backup. Check again that its history
+    // still includes the restore point.
+    if (startIn(branch).offset() < point.offset()) {
+      throw new IOException(master + " has lost writes meanwhile; run this again");
+    }
+    if (dryRun) {
+      out.wouldHave(data, point);
+      return;
+    }
+    String directives = RestoredDirectory.write(point, data, false, _ -> {}, start.id());
+    out.printStart(data, point, directives + " --replicaof " + master.host() + " " + master.port());
+  }
 
   /**
    * Returns the newest offset that the backup shares with the master. Throws if it is too old for a

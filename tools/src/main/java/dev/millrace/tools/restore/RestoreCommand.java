@@ -1,17 +1,12 @@
 package dev.millrace.tools.restore;
 
-import dev.millrace.aof.format.ShellWord;
-import dev.millrace.engine.offline.BaseSurvey;
 import dev.millrace.engine.recovery.UnsupportedCommandException;
 import dev.millrace.engine.snapshot.RdbFormatException;
-import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.DirectoryLocation;
 import dev.millrace.tools.aof.LiveFiles;
 import dev.millrace.tools.aof.Location;
 import dev.millrace.tools.aof.LocationOptions;
-import dev.millrace.tools.aof.RestorePoint;
 import dev.millrace.tools.aof.RestoreTime;
-import dev.millrace.tools.aof.ShardList;
 import dev.millrace.tools.bucket.Downloads;
 import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.resp.Login;
@@ -21,13 +16,7 @@ import java.io.PrintWriter;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +46,7 @@ import picocli.CommandLine.Spec;
 public final class RestoreCommand implements Callable<Integer> {
   private static final String DOWNLOADS = DirectoryLocation.UNFINISHED + "download";
 
-  private final PrintWriter out;
+  private final RestoreOutput out;
   private final LiveFiles files = new LiveFiles();
 
   @Parameters(
@@ -132,7 +121,7 @@ public final class RestoreCommand implements Callable<Integer> {
 
   /** Creates the command, which prints to {@code out}. */
   public RestoreCommand(PrintWriter out) {
-    this.out = out;
+    this.out = new RestoreOutput(out);
   }
 
   @Override
@@ -166,20 +155,22 @@ public final class RestoreCommand implements Callable<Integer> {
     }
     Downloads downloads =
         made == null || dryRun
-            ? new Downloads(Downloads.Mode.ALL, locations.workDirectory(), this::report)
-            : new Downloads(Downloads.Mode.RESUMABLE, made.resolve(DOWNLOADS), this::report);
+            ? new Downloads(Downloads.Mode.ALL, locations.workDirectory(), out::report)
+            : new Downloads(Downloads.Mode.RESUMABLE, made.resolve(DOWNLOADS), out::report);
+    PointChoice points = new PointChoice(time, choice, withoutLostShards, files, out);
     try (files;
         Location location = locations.open(where, downloads)) {
       if (ifExists && !location.exists() && location.shards().isEmpty()) {
-        report(where + " holds no backup yet; nothing was restored.");
+        out.report(where + " holds no backup yet; nothing was restored.");
       } else if (made == null) {
-        restoreKeys(pointsIn(location, line));
+        keyRestore().run(points.pointsIn(location, line));
       } else if (forRedis) {
-        makeRedisDirectories(location, pointsIn(location, line), made);
+        new RedisRestore(dryRun, out).run(location, points.pointsIn(location, line), made);
       } else if (master == null) {
-        makeDirectories(location, pointsIn(location, line), made);
+        new DirectoryRestore(keepExpired, dryRun, out)
+            .run(location, points.pointsIn(location, line), made);
       } else {
-        makeReplica(location, new NewReplica(login, Address.parse(master)), made);
+        new NewReplica(login, Address.parse(master)).restore(location, made, files, dryRun, out);
       }
       downloads.clear();
     } catch (UnsupportedCommandException | RdbFormatException e) {
@@ -187,106 +178,6 @@ public final class RestoreCommand implements Callable<Integer> {
       throw forRedis ? e : new IOException(e.getMessage() + ". " + RedisDirectory.HINT, e);
     }
     return CommandLine.ExitCode.OK;
-  }
-
-  private void report(String line) {
-    out.println(line);
-    out.flush();
-  }
-
-  private void note(String text) {
-    report("note: " + text);
-  }
-
-  private List<RestorePoint> pointsIn(Location location, CommandLine line) throws IOException {
-    Set<String> leftOut = withoutLostShards ? leaveOutTargets(location, line) : Set.of();
-    Set<String> notes = new LinkedHashSet<>();
-    List<RestorePoint> points =
-        LiveFiles.retrying(() -> held(time.pointsIn(location, leftOut, line, notes::add)));
-    notes.forEach(this::note);
-    if (!location.shards().isEmpty()) {
-      requireNoLostKeys(location, time.clusterMillis(line), points);
-      if (!time.isGiven()) {
-        requireNoMissedMove(location, points);
-      }
-    }
-    return points;
-  }
-
-  /** Returns the new masters that have no backup, and may never have got a key. */
-  private Set<String> leaveOutTargets(Location location, CommandLine line) throws IOException {
-    Set<String> names = new LinkedHashSet<>();
-    for (ShardList.Shard shard : location.shards()) {
-      if (!location.resolve(shard.name()).holdsDataset()
-          && shard.existedAt(time.clusterMillis(line))
-          && SlotHistory.of(location).hasOnlyImported(shard.name())) {
-        report(
-            "left out: "
-                + shard.name()
-                + ", which has no backup, with any keys that it had imported");
-        names.add(shard.name());
-      }
-    }
-    return names;
-  }
-
-  private List<RestorePoint> held(List<RestorePoint> points) throws IOException {
-    for (RestorePoint point : points) {
-      point.holdIn(files);
-    }
-    return points;
-  }
-
-  private void requireNoLostKeys(Location location, long millis, List<RestorePoint> points)
-      throws IOException {
-    long reachedMillis =
-        time.isGiven()
-            ? millis
-            : points.stream().mapToLong(RestorePoint::millis).min().orElseThrow();
-    List<String> refusals = new ArrayList<>();
-    for (LostShard lost : LostShard.allAt(location, millis, reachedMillis)) {
-      if (withoutLostShards) {
-        report("left out: " + lost.describe());
-      } else if (lost.mayHold(choice, reachedMillis)) {
-        refusals.add(lost.describe() + ". " + lost.remedy());
-      } else {
-        report(
-            "left out: "
-                + lost.shard().name()
-                + ", which had left the cluster with none of these keys");
-      }
-    }
-    if (!refusals.isEmpty()) {
-      throw new IOException(
-          "nothing was restored: "
-              + String.join(". ", refusals)
-              + ". Or choose an earlier time with --to, or add --without-lost-shards");
-    }
-  }
-
-  /** Without a time, each shard is restored to its own end. */
-  private void requireNoMissedMove(Location location, List<RestorePoint> points)
-      throws IOException {
-    Map<String, Long> ends = new TreeMap<>();
-    Map<String, RestorePoint> byName = new TreeMap<>();
-    for (RestorePoint point : points) {
-      ends.put(point.branch().shard(), point.millis());
-      byName.put(point.branch().shard(), point);
-    }
-    for (MissedMove move : SlotHistory.of(location).missedMoves(ends)) {
-      RestorePoint source = byName.get(move.source());
-      RestorePoint target = Objects.requireNonNull(byName.get(move.target()));
-      if (source != null && move.precedesBaseOf(source)) {
-        throw new IOException(
-            "%s, before the base of %s was taken. Take a new backup, or restore each shard's subdirectory by itself"
-                .formatted(move.message(), move.source()));
-      }
-      if (move.isCertain()
-          || (source != null && move.losesKeys(source, target, choice.selection()))) {
-        throw new IOException(move.message() + ". Choose an earlier time with --to");
-      }
-      note(move.message());
-    }
   }
 
   /** Requires the target directory to be empty, apart from leftovers of an interrupted restore. */
@@ -299,227 +190,6 @@ public final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  private void makeReplica(Location location, NewReplica replica, Path data) throws IOException {
-    Branch branch = location.timeline().newest();
-    ServerHistory.Shared start = replica.startIn(branch);
-    RestorePoint point = RestorePoint.verified(branch, start.offset(), null);
-    point.holdIn(files);
-    RestoredDirectory.requireSupported(point, this::note);
-    // The master may have lost writes while we downloaded the backup. Check again that its history
-    // still includes the restore point.
-    if (replica.startIn(branch).offset() < point.offset()) {
-      throw new IOException(replica.master() + " has lost writes meanwhile; run this again");
-    }
-    if (dryRun) {
-      out.println(data + " would have the dataset as of " + point.describe());
-      return;
-    }
-    String directives = RestoredDirectory.write(point, data, false, _ -> {}, start.id());
-    printStart(
-        data,
-        point,
-        directives + " --replicaof " + replica.master().host() + " " + replica.master().port());
-  }
-
-  private void printStart(Path data, RestorePoint point, String directives) {
-    out.println(data + " has the dataset as of " + point.describe() + ". To serve it, run:");
-    boolean isInstalled =
-        Files.exists(Path.of(System.getProperty("millrace.home", ""), "bin", "millrace"));
-    printCommand(isInstalled ? "millrace server" : "./millrace server", data, directives);
-  }
-
-  private void printCommand(String program, Path data, String directives) {
-    out.println(
-        "  "
-            + program
-            + " --dir "
-            + ShellWord.of(data.toString())
-            + " --appendonly yes"
-            + directives);
-  }
-
-  private void makeDirectories(Location location, List<RestorePoint> points, Path root)
-      throws IOException {
-    for (RestorePoint point : points) {
-      RestoredDirectory.requireSupported(point, this::note);
-    }
-    try (OwnedKeys keys = new OwnedKeys()) {
-      keys.loadMoved(points);
-      writeDirectories(
-          points, keys, root, points.size() > 1 ? halfMoved(location, points, keys) : null);
-    }
-  }
-
-  /**
-   * Returns the cluster if Millrace's directories need its slots to be joined. Otherwise they get
-   * no {@code nodes.conf}, because they often replace the data of existing nodes.
-   */
-  private @Nullable RestoredCluster halfMoved(
-      Location location, List<RestorePoint> points, OwnedKeys keys) throws IOException {
-    SlotHistory.Layout layout = SlotHistory.of(location).at(points);
-    if (!layout.equals(SlotHistory.Layout.UNKNOWN)) {
-      if (!keys.hasSharedSlot()
-          && layout.shards().values().stream().allMatch(slots -> slots.imported().isEmpty())) {
-        return null;
-      }
-      List<BaseSurvey> bases = new ArrayList<>();
-      for (RestorePoint point : points) {
-        bases.add(BaseSurvey.of(point.baseFile()));
-      }
-      RestoredCluster cluster = new RestoredCluster(points, bases, layout);
-      if (cluster.hasHalfMovedSlot()) {
-        return cluster;
-      }
-    }
-    note(RestoredCluster.UNKNOWN);
-    return null;
-  }
-
-  private void writeDirectories(
-      List<RestorePoint> points, OwnedKeys keys, Path root, @Nullable RestoredCluster cluster)
-      throws IOException {
-    if (points.size() > 1) {
-      out.println(
-          "This is the backup of a cluster: each of its "
-              + points.size()
-              + " shards gets a data directory. To fill a running cluster, use --into.");
-    }
-    for (int i = 0; i < points.size(); i++) {
-      int index = i;
-      RestorePoint point = points.get(index);
-      Path data = directoryOf(i, points, root);
-      if (dryRun) {
-        out.println(data + " would have the dataset as of " + point.describe());
-      } else {
-        String directives =
-            RestoredDirectory.write(
-                point, data, keepExpired, reader -> keys.forEachUnowned(index, reader), null);
-        directives += point.isOfShard() ? " --cluster-enabled yes" : "";
-        printStart(data, point, directives + (cluster == null ? "" : cluster.write(i, data)));
-      }
-    }
-    if (cluster != null && !dryRun) {
-      cluster.printSteps(out, "redis-cli");
-    }
-  }
-
-  private static Path directoryOf(int shard, List<RestorePoint> points, Path root) {
-    return points.size() > 1 ? root.resolve(points.get(shard).branch().shard()) : root;
-  }
-
-  private void makeRedisDirectories(Location location, List<RestorePoint> points, Path root)
-      throws IOException {
-    List<RedisDirectory> directories = RedisDirectory.of(points);
-    for (int i = 0; i < points.size(); i++) {
-      Path data = directoryOf(i, points, root);
-      if (dryRun) {
-        out.println(data + " would have the dataset as of " + points.get(i).describe());
-      } else {
-        directories.get(i).write(data);
-      }
-    }
-    if (dryRun) {
-      return;
-    }
-    List<BaseSurvey> bases = directories.stream().map(RedisDirectory::survey).toList();
-    RestoredCluster cluster =
-        new RestoredCluster(points, bases, SlotHistory.of(location).at(points));
-    for (int i = 0; i < points.size(); i++) {
-      Path data = directoryOf(i, points, root);
-      SourceProgram program = directories.get(i).program();
-      String options = RedisDirectory.options(directories) + cluster.write(i, data);
-      out.printf(
-          "%s has the dataset as of %s. It needs %s, with the source's modules and their settings."
-              + " To serve it, run:%n",
-          data, points.get(i).describe(), program.requirement());
-      printCommand(program.executable(), data, options);
-    }
-    if (!location.shards().isEmpty()) {
-      cluster.printSteps(out, directories.getFirst().program().cli());
-    }
-  }
-
-  /**
-   * Restores keys into a running server. Loads and checks all shards first, so a failed check
-   * changes nothing.
-   */
-  private void restoreKeys(List<RestorePoint> points) throws IOException {
-    try (OwnedKeys keys = new OwnedKeys();
-        KeySender sender = connect()) {
-      KeyChoice.Matches matches = choice.new Matches();
-      keys.load(points, choice.selection());
-      for (int i = 0; i < points.size(); i++) {
-        RestorePoint point = points.get(i);
-        keys.skippedCommands(i)
-            .forEach(name ->
-                out.println(
-                    "note: skipped the unknown command "
-                        + name
-                        + ", which names none of the chosen keys"));
-        if (keys.undatedCommands(i) > 0) {
-          report(
-              "note: the times of "
-                  + keys.undatedCommands(i)
-                  + " commands that depend on the clock are not recorded. Keys with the relative"
-                  + " TTLs of Redis before 7.0 may expire late, and expired ones may be back");
-        }
-        keys.forEach(
-            i,
-            key -> {
-              if (choice.includesDatabase(key.database()) && point.wasAlive(key)) {
-                matches.add(key.database(), key.name());
-              }
-            });
-      }
-      matches.requireUnambiguous();
-
-      if (send(points, keys, sender) == 0) {
-        throw new IOException(RestoredKeys.ALL_EXPIRED);
-      }
-      if (sender != null) {
-        sender.evictions().forEach(each -> report(each.warning()));
-      }
-      if (!choice.wantsOnlyKeys() && keys.hasFunctionLibraries() && server != null) {
-        throw new IOException(
-            "--into restores the keys, but not the function libraries. Restore into a directory,"
-                + " and copy them with FUNCTION DUMP and FUNCTION RESTORE; or ask for keys only,"
-                + " with --keys '*'");
-      }
-    }
-  }
-
-  private long send(List<RestorePoint> points, OwnedKeys keys, @Nullable KeySender sender)
-      throws IOException {
-    List<RestoredKeys> shards =
-        points.stream().map(_ -> new RestoredKeys(out, choice, keepExpired, sender)).toList();
-    // A slot migration can part a rule's keys, so all shards take the first turn together. A dry
-    // run lists each shard's keys above its totals.
-    for (int i = 0; sender != null && i < points.size(); i++) {
-      offer(points.get(i), keys, i, shards.get(i), RestoredKeys.Turn.OTHER_KEYS);
-    }
-    for (int i = 0; i < points.size(); i++) {
-      if (sender == null) {
-        offer(points.get(i), keys, i, shards.get(i), RestoredKeys.Turn.OTHER_KEYS);
-      }
-      offer(points.get(i), keys, i, shards.get(i), RestoredKeys.Turn.RULE_SOURCES);
-      shards.get(i).printTotals("as of " + points.get(i).describe());
-    }
-    return shards.stream().mapToLong(RestoredKeys::count).sum();
-  }
-
-  private static void offer(
-      RestorePoint point, OwnedKeys keys, int index, RestoredKeys shard, RestoredKeys.Turn turn)
-      throws IOException {
-    keys.forEach(
-        index,
-        key -> {
-          if (point.wasAlive(key)) {
-            shard.offer(key, turn);
-          }
-        });
-    shard.flush();
-  }
-
   private void importFile(Path file, CommandLine line) throws IOException {
     if (made != null || time.isGiven()) {
       throw new ParameterException(
@@ -528,13 +198,10 @@ public final class RestoreCommand implements Callable<Integer> {
               + " is not a directory. An RDB file requires --into, and excludes NEW, --to and"
               + " --to-offset");
     }
-    try (KeySender sender = connect()) {
-      new RdbImport(file, choice, this::report)
-          .run(new RestoredKeys(out, choice, keepExpired, sender), sender);
-    }
+    keyRestore().importFile(file);
   }
 
-  private @Nullable KeySender connect() throws IOException {
-    return server == null || dryRun ? null : new KeySender(login, Address.parse(server));
+  private KeyRestore keyRestore() {
+    return new KeyRestore(choice, keepExpired, login, server, dryRun, out);
   }
 }
