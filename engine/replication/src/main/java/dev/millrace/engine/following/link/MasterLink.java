@@ -1,7 +1,6 @@
 package dev.millrace.engine.following.link;
 
 import dev.millrace.aof.transfer.ReplicationCounters;
-import dev.millrace.aof.zstd.StreamInput;
 import dev.millrace.aof.zstd.UndecodableException;
 import dev.millrace.backlog.Cooldown;
 import dev.millrace.backlog.Environment;
@@ -126,7 +125,6 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private final Follower follower;
   private final MasterLinkSettings settings;
   private final ReplicationCounters counters;
-  private final byte[] chunk = new byte[CHUNK_BYTES];
   private final Thread thread;
   private final Wakeup closing;
   private final Cooldown recentLoss = new Cooldown(RECENT_LOSS_MILLIS);
@@ -135,25 +133,16 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private volatile boolean failover;
   private volatile LinkState state = LinkState.CONNECT;
   private volatile boolean closed;
-  private volatile @Nullable MasterConnection connection;
+  private volatile LinkSession session;
 
   private final RdbChannel channel;
-  private volatile @Nullable StreamInput stream;
   private volatile long lastIoNanos;
   private volatile boolean hasReceivedData;
   private final LinkHistory history;
   private final LinkLoss loss = new LinkLoss();
-  private volatile @Nullable LinkEnds endpoints;
   private final DatasetReceiver datasets;
   private final Acknowledgements acks;
   private final AtomicReference<@Nullable Map<String, String>> fullSync = new AtomicReference<>();
-
-  // True if the master supports only legacy SYNC. We then send no REPLCONF ACK, because the master
-  // would reply with an error in the middle of the replication stream.
-  private volatile boolean legacySync;
-
-  // Set if the master agreed to send an empty dataset in a full sync (repl-sync-less).
-  private volatile boolean withoutDataset;
 
   // Forces the next sync to be a full sync. Set by requireFullSync(). Also set if the compressed
   // replication stream is corrupt, and we have already applied part of the corrupt frame (law L5).
@@ -179,7 +168,12 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     this.datasets = new DatasetReceiver(this, follower, this::recordActivity);
     this.channel = new RdbChannel(settings, this::isClosed, this::recordActivity);
     this.acks = new Acknowledgements(environment, new ReplicaProgress(settings::isSynchronous));
+    this.session = newSession();
     this.thread = environment.newThread("master-link", this);
+  }
+
+  private LinkSession newSession() {
+    return new LinkSession(this, follower, settings, datasets, channel);
   }
 
   /** Begins to connect. */
@@ -232,7 +226,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
 
   /** The connection's endpoints, or null unless the link is connected. */
   public @Nullable LinkEnds endpoints() {
-    return state == LinkState.CONNECTED ? endpoints : null;
+    return state == LinkState.CONNECTED ? session.endpoints() : null;
   }
 
   @Override
@@ -300,13 +294,12 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
 
   /** Whether a full sync on this link carries no keys, as requested by repl-sync-less. */
   public boolean isWithoutDataset() {
-    return withoutDataset;
+    return session.isWithoutDataset();
   }
 
   /** Whether a compressed replication stream is being received. */
   public boolean isCompressed() {
-    StreamInput input = stream;
-    return input != null && input.isCompressed();
+    return session.isCompressed();
   }
 
   /** Bytes of the replication stream that are buffered while a full sync loads. */
@@ -328,19 +321,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
 
   /** Drops the connection; the link then reconnects. */
   public void disconnect() {
-    endpoints = null;
-    close(connection);
-    close(channel.connection());
-  }
-
-  private static void close(@Nullable MasterConnection conn) {
-    if (conn != null) {
-      try {
-        conn.close();
-      } catch (IOException e) {
-        LOG.debug("closing the master link: {}", e.toString());
-      }
-    }
+    session.disconnect();
   }
 
   @Override
@@ -349,7 +330,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
       boolean wasConnected;
       try {
         history.attempted();
-        replicate();
+        session = newSession();
+        session.replicate();
       } catch (IOException | RuntimeException e) {
         needsFullSync |=
             state == LinkState.CONNECTED
@@ -368,10 +350,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
           history.lost();
         }
         state = LinkState.CONNECT;
-        disconnect();
-        connection = null;
-        channel.closeStreamAhead();
-        closeStream();
+        session.end();
       }
       if (!pause(closing, retryMillis(wasConnected))) {
         break;
@@ -392,14 +371,6 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     return isFirst ? 0 : datasets.retryMillis(settings.retryMillis());
   }
 
-  private void closeStream() {
-    StreamInput input = stream;
-    stream = null;
-    if (input != null) {
-      input.close();
-    }
-  }
-
   /** Waits for the signal or the timeout; returns false if interrupted. */
   private static boolean pause(Wakeup until, long millis) {
     try {
@@ -410,185 +381,47 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     }
   }
 
-  private void replicate() throws IOException, InterruptedException {
-    state = state.to(LinkState.CONNECTING);
-    legacySync = false;
-    try (MasterConnection conn = connect()) {
-      connection = conn;
-      if (closed) {
-        return;
-      }
-      state = state.to(LinkState.HANDSHAKE);
-      withoutDataset = MasterHandshake.perform(conn, settings, follower.resumer() != null);
-      datasets.offerResumption(conn);
-      StreamInput input = new StreamInput(conn::read, conn.hasOfferedZstd());
-      stream = input;
-      if (!resync(conn, input)) {
-        return;
-      }
-      try (StreamSink sink = follower.openStream(this, streamOffset)) {
-        StreamAhead buffered = channel.streamAhead();
-        if (buffered != null) {
-          buffered.stopBuffering();
-          receive(
-              sink,
-              (into, from, length) -> {
-                if (buffered.bufferedBytes() == 0) {
-                  connected(conn);
-                }
-                return buffered.take(into, from, length);
-              });
-          channel.closeStreamAhead();
-        }
-        connected(conn);
-        receive(sink, input::read);
-      }
-    }
-  }
-
-  /**
-   * Marks the link as up. If the replication stream was buffered during a full sync, call this only
-   * once the buffer is drained. Until then, the replica is still out of date.
-   */
-  private void connected(MasterConnection conn) {
-    if (state != LinkState.CONNECTED) {
-      endpoints = conn.endpoints();
-      history.up();
-      state = state.to(LinkState.CONNECTED);
-      LOG.info("replicating from master {}:{}", master.host(), master.port());
-      // After a diskless sync, the master waits for this ACK before it starts streaming.
-      acks.sendSoon();
-    }
-  }
-
-  private MasterConnection connect() throws IOException {
+  MasterConnection connect() throws IOException {
     return MasterConnection.to(master, settings, counters);
   }
 
-  /** Sends PSYNC and handles the reply; returns false if the link should retry later. */
-  private boolean resync(MasterConnection conn, StreamInput input)
-      throws IOException, InterruptedException {
-    Position position = MasterHistory.psyncPosition(conn, this, follower);
-    if (position == null) {
-      return false;
-    }
-    boolean reconnects = failover && follower.mustVetAfterFailover(this, conn);
-    String reply = sendPsync(conn, position);
-    if (failover) {
-      failover = false;
-      boolean accepted =
-          reply.startsWith("+CONTINUE")
-              || reply.startsWith("+FULLRESYNC")
-              || reply.startsWith("+RDBCHANNELSYNC")
-              || reply.startsWith("+DUALCHANNELSYNC");
-      follower.failoverAnswered(this, accepted);
-      if (!accepted) {
-        throw new IOException("the master replied to PSYNC FAILOVER with " + reply);
-      }
-      if (reconnects) {
-        return false;
-      }
-    }
-    String[] words = reply.split(" ", -1);
-    switch (words[0]) {
-      case "+CONTINUE" -> {
-        ReplicationId id = words.length > 1 ? ReplicationId.parse(words[1]) : null;
-        LOG.info(
-            "Successful partial resynchronization with master. Continuing at offset {}",
-            position.offset());
-        streamOffset = position.offset();
-        follower.onPartialResync(this, id);
-        return true;
-      }
-      case "+FULLRESYNC" -> {
-        receiveFullSync(conn, DatasetPoint.parseFullResync(reply));
-        return true;
-      }
-      case "+RDBCHANNELSYNC", "+DUALCHANNELSYNC" -> {
-        channel.receive(conn, connect(), input, reply, this::receiveFullSync);
-        return true;
-      }
-      case "-NOMASTERLINK", "-LOADING" -> {
-        LOG.info("the master is not ready: {}", reply);
-        return false;
-      }
-      default -> {
-        LOG.info("Master does not support PSYNC or is in error state (reply: {})", reply);
-        receiveByLegacySync(conn);
-        return true;
-      }
-    }
+  void enter(LinkState next) {
+    state = state.to(next);
   }
 
-  /**
-   * Falls back to SYNC for masters before Redis 2.8, which have no replication IDs, offsets or
-   * ACKs. We generate a random ID, so a partial resync is never possible.
-   */
-  private void receiveByLegacySync(MasterConnection conn) throws IOException, InterruptedException {
-    LOG.info("Retrying with SYNC...");
-    conn.send("SYNC");
-    legacySync = true;
-    receiveFullSync(conn, new DatasetPoint(ReplicationId.random(environment.newRandom()), 0));
+  void up() {
+    history.up();
+    enter(LinkState.CONNECTED);
+    LOG.info("replicating from master {}:{}", master.host(), master.port());
+    // After a diskless sync, the master waits for this ACK before it starts streaming.
+    acks.sendSoon();
   }
 
-  private String sendPsync(MasterConnection conn, Position position) throws IOException {
-    String id = position.id().toString();
-    String firstByte = Long.toString(position.offset() + 1);
-    if (failover) {
-      return conn.request("PSYNC", id, firstByte, "FAILOVER");
-    }
-    return position.wantsFullSync() || needsFullSync
-        ? conn.request("PSYNC", "?", "-1")
-        : conn.request("PSYNC", id, firstByte);
+  void failoverAnswered() {
+    failover = false;
   }
 
-  private void receiveFullSync(MasterConnection conn, DatasetPoint point)
-      throws IOException, InterruptedException {
-    state = state.to(LinkState.SYNC);
-    if (!legacySync) {
-      follower.onFullSyncAnnounced();
-    }
-    datasets.receive(conn, point);
-    streamOffset = point.offset();
+  boolean needsFullSync() {
+    return needsFullSync;
+  }
+
+  void datasetReceived(long offset) {
+    streamOffset = offset;
     needsFullSync = false;
   }
 
-  /** Passes on the replication stream until the input ends or the link is closed. */
-  private void receive(StreamSink sink, StreamAhead.Source from)
-      throws IOException, InterruptedException {
-    long offset = streamOffset;
-    while (!closed) {
-      int length = from.read(chunk, 0, chunk.length);
-      if (length < 0) {
-        return;
-      }
-      recordActivity();
-      offset += length;
-      streamOffset = offset;
-      sink.write(chunk, length);
-    }
+  void receivedUpTo(long offset) {
+    streamOffset = offset;
   }
 
-  private void recordActivity() {
+  void recordActivity() {
     lastIoNanos = environment.nanoTime();
     hasReceivedData = true;
   }
 
   private void ackLoop() {
     while (!closed) {
-      MasterConnection conn = connection;
-      if (conn != null) {
-        try {
-          if (state == LinkState.CONNECTED && !legacySync) {
-            conn.send(acks.command());
-          } else if (state == LinkState.SYNC) {
-            conn.keepAlive();
-          }
-        } catch (IOException e) {
-          // The reading thread will hit the same failure and report it.
-          LOG.debug("acknowledging: {}", e.toString());
-        }
-      }
+      session.sendSignOfLife();
       try {
         acks.awaitDue();
       } catch (InterruptedException e) {
