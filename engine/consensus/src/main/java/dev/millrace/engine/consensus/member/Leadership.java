@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The leader's work during one epoch: renews leases, accepts followers, records the commit offset
  * with the voters, and drains held replies before a handover.
  */
-final class Leadership {
+final class Leadership implements Role {
   /** The leader sends its commit offset to the voters at most once per this interval. */
   private static final long CHECKPOINT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 

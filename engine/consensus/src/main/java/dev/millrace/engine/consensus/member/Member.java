@@ -5,6 +5,7 @@ import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Leader;
 import dev.millrace.engine.consensus.group.Proposal;
 import dev.millrace.engine.consensus.group.Roster;
+import dev.millrace.engine.consensus.member.Role.Standby;
 import dev.millrace.engine.pipeline.CommitOffset;
 import java.util.Optional;
 import java.util.Set;
@@ -75,9 +76,8 @@ public final class Member implements CommitOffset.Source {
   private final FollowerReads reads;
   private final Peers peers;
 
-  private State state = State.SEARCHING;
+  private Role role = Standby.SEARCHING;
   private @Nullable Group group;
-  private @Nullable Leadership leadership;
   private @Nullable Takeover takeover;
   private @Nullable Departure departure;
 
@@ -117,12 +117,17 @@ public final class Member implements CommitOffset.Source {
   }
 
   public State state() {
-    return state;
+    return switch (role) {
+      case Standby.SEARCHING -> State.SEARCHING;
+      case Standby.FOLLOWING -> State.FOLLOWING;
+      case Standby.STANDING -> State.STANDING;
+      case Leadership _ -> State.LEADING;
+    };
   }
 
   /** Performs every state transition and logs its reason. */
-  private void enter(State next, String reason) {
-    state = next;
+  private void enter(Role next, String reason) {
+    role = next;
     reads.leaderChanged();
     host.info(reason);
   }
@@ -134,17 +139,19 @@ public final class Member implements CommitOffset.Source {
 
   /** How many in-sync replicas this leader has. */
   public int replicas() {
-    return leadership == null ? 0 : leadership.replicas();
+    return role instanceof Leadership leadership ? leadership.replicas() : 0;
   }
 
   @Override
   public boolean isLeader() {
-    return leadership != null;
+    return role instanceof Leadership;
   }
 
   @Override
   public long committed() {
-    return leadership == null ? CommitOffset.NOTHING : leadership.committedOffset();
+    return role instanceof Leadership leadership
+        ? leadership.committedOffset()
+        : CommitOffset.NOTHING;
   }
 
   @Override
@@ -159,7 +166,7 @@ public final class Member implements CommitOffset.Source {
 
   /** The leader's state, or null if this node is not the leader. */
   @Nullable Leadership leadership() {
-    return leadership;
+    return role instanceof Leadership leadership ? leadership : null;
   }
 
   /** Which commands this node can serve now. */
@@ -204,13 +211,13 @@ public final class Member implements CommitOffset.Source {
 
   /** Called when the node at the leader's address has refused {@code hello}. */
   public void refused(Message.Hello hello, Verdict verdict) {
-    if (leadership != null || !hello.node().equals(self.node())) {
+    if (isLeader() || !hello.node().equals(self.node())) {
       return;
     }
     if (verdict == Verdict.DUPLICATE) {
       self.warn("This directory is a copy of a running node's; joining the group as a new node");
       host.awaitLeader();
-      enter(State.SEARCHING, "Looking for the leader under a new node name");
+      enter(Standby.SEARCHING, "Looking for the leader under a new node name");
       self.updateIdentity(self.identity().withName(host.newName()));
       pollSoon();
     } else if (verdict == Verdict.LACKS_WRITES) {
@@ -247,9 +254,9 @@ public final class Member implements CommitOffset.Source {
       // The voters refuse this if the group has had another election, and so may have writes.
       force(empty);
     }
-    if (leadership != null) {
+    if (role instanceof Leadership leadership) {
       lead(leadership, now);
-    } else if (state == State.FOLLOWING) {
+    } else if (role == Standby.FOLLOWING) {
       watch(now);
     } else if (known != null && isElected(known)) {
       begin(known, "");
@@ -275,13 +282,13 @@ public final class Member implements CommitOffset.Source {
   }
 
   private @Nullable Proposal proposal(Group known, long now) {
-    if (leadership != null) {
+    if (role instanceof Leadership leadership) {
       return leadership.proposal(now);
     }
     if (isElected(known) || !mayStand(known)) {
       return isElected(known) ? null : candidacy.answerRollCall(known);
     }
-    if (state != State.STANDING) {
+    if (role != Standby.STANDING) {
       // If the leader is unreachable, report this node's offset to the voters right away. The best
       // candidate is then already known when the leader's lease expires.
       return watch.isLost() ? candidacy.reportOffset(known) : null;
@@ -303,7 +310,7 @@ public final class Member implements CommitOffset.Source {
     requests.poll(
         name,
         () -> {
-          if (state == State.STANDING) {
+          if (role == Standby.STANDING) {
             // Proposals had to wait while this poll was in flight. Send the next one now.
             host.tickSoon();
           }
@@ -344,7 +351,7 @@ public final class Member implements CommitOffset.Source {
         || view.version() >= known.version()
         || !view.id().equals(known.id())) {
       learn(view, known == null ? "" : known.leader().address());
-      boolean isProgress = watch.isLost() || state == State.STANDING;
+      boolean isProgress = watch.isLost() || role == Standby.STANDING;
       if (peers.knowsLaterLeader(view) || (isProgress && !view.equals(known))) {
         host.tickSoon();
       }
@@ -363,10 +370,10 @@ public final class Member implements CommitOffset.Source {
   private void learn(Group view, String formerLeader) {
     // Leave the group if its leader lacks writes that this node has. A deposed leader skips this
     // check, because the new leader detects the missing writes in the replication handshake.
-    if (leadership == null && self.holdsBypassedWrites(view)) {
-      if (state != State.SEARCHING) {
+    if (!isLeader() && self.holdsBypassedWrites(view)) {
+      if (role != Standby.SEARCHING) {
         host.awaitLeader();
-        enter(State.SEARCHING, "Leaving the group, whose leader lacks writes of this node");
+        enter(Standby.SEARCHING, "Leaving the group, whose leader lacks writes of this node");
       }
       group = null;
       return;
@@ -378,11 +385,13 @@ public final class Member implements CommitOffset.Source {
     if (!isMemberOf(view) || isElected(view) || !needsRollCall(view)) {
       rollCall.confirm();
     }
-    if (leadership != null && isElected(view) && view.epoch() == leadership.committed().epoch()) {
+    if (role instanceof Leadership leadership
+        && isElected(view)
+        && view.epoch() == leadership.committed().epoch()) {
       leadership.learn(view);
       return;
     }
-    if (leadership != null) {
+    if (role instanceof Leadership leadership) {
       stepDown(leadership, "Stepping down: the leader is now " + view.leader().address());
     }
     if (isElected(view)) {
@@ -432,8 +441,9 @@ public final class Member implements CommitOffset.Source {
     host.lead();
 
     InSync inSync = new InSync(host, timeout, elected, peers.profiles());
-    leadership = new Leadership(name, host, timeout, elected, inSync);
-    enter(State.LEADING, "This node is the leader for epoch " + elected.epoch());
+    enter(
+        new Leadership(name, host, timeout, elected, inSync),
+        "This node is the leader for epoch " + elected.epoch());
     host.elected(elected);
     watch.reset();
     host.tickSoon();
@@ -448,11 +458,11 @@ public final class Member implements CommitOffset.Source {
   }
 
   private void becomeCandidate(String reason) {
-    if (state != State.STANDING) {
+    if (role != Standby.STANDING) {
       host.awaitLeader();
       // Wait until the old leader's lease expires, counting from the last data received from it.
       candidacy.begin(host.lastHeard() + withMargin(timeout));
-      enter(State.STANDING, reason);
+      enter(Standby.STANDING, reason);
     }
   }
 
@@ -462,7 +472,7 @@ public final class Member implements CommitOffset.Source {
    */
   boolean standAtOnce(long epoch) {
     Group known = group;
-    if (known == null || known.epoch() != epoch || leadership != null || !mayLead(known)) {
+    if (known == null || known.epoch() != epoch || isLeader() || !mayLead(known)) {
       return false;
     }
     becomeCandidate(
@@ -479,7 +489,7 @@ public final class Member implements CommitOffset.Source {
    * @param view the group's current state; null if it is unknown
    */
   void force(@Nullable Group view) {
-    if (leadership != null) {
+    if (role instanceof Leadership leadership) {
       stepDown(leadership, "Stepping down for a forced takeover");
     }
     becomeCandidate("Proposing this node as the only member, for a forced takeover");
@@ -493,11 +503,11 @@ public final class Member implements CommitOffset.Source {
   }
 
   boolean handOver() {
-    return leadership != null && leadership.handOver(null);
+    return role instanceof Leadership leadership && leadership.handOver(null);
   }
 
   boolean recordCommit() {
-    return leadership == null || leadership.recordCommit();
+    return !(role instanceof Leadership leadership) || leadership.recordCommit();
   }
 
   private void stepDown(Leadership ended, String reason) {
@@ -506,8 +516,7 @@ public final class Member implements CommitOffset.Source {
     host.disconnectClients();
     self.updateIdentity(self.identity().with(ended.committed()));
     resignedEpoch = ended.committed().epoch();
-    leadership = null;
-    enter(State.SEARCHING, reason);
+    enter(Standby.SEARCHING, reason);
     watch.reset();
   }
 
@@ -526,8 +535,8 @@ public final class Member implements CommitOffset.Source {
       return;
     }
     boolean isCandidate =
-        state == State.STANDING && view.epoch() <= watch.epoch() && mayStand(view);
-    boolean isFollowing = state == State.FOLLOWING && watch.follows(view);
+        role == Standby.STANDING && view.epoch() <= watch.epoch() && mayStand(view);
+    boolean isFollowing = role == Standby.FOLLOWING && watch.follows(view);
     if (!isCandidate && !isFollowing && departure == null) {
       follow(view);
     }
@@ -535,7 +544,7 @@ public final class Member implements CommitOffset.Source {
 
   private void follow(Group view) {
     enter(
-        State.FOLLOWING,
+        Standby.FOLLOWING,
         "Following " + view.leader().address() + ", the leader for epoch " + view.epoch());
     watch.follow(view);
   }
