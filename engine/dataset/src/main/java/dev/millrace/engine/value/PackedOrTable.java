@@ -1,10 +1,13 @@
 package dev.millrace.engine.value;
 
 import dev.millrace.engine.keyspace.CompactionCursor;
+import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.Relocation;
+import dev.millrace.engine.struct.Walk;
+import java.io.IOException;
 
 /**
  * The base class of hashes, sets and sorted sets. A small value is a listpack or intset ({@link
@@ -14,6 +17,13 @@ import dev.millrace.engine.struct.Relocation;
  * <p>Owned by: executor thread.
  */
 public abstract class PackedOrTable implements StoredType, ValueLoader {
+  /** Saves and loads the values of one type. */
+  public interface Rdb extends ValueLoader {
+    void save(long entry, ValueSink to);
+
+    Walk startSaving(long entry, ValueSink to);
+  }
+
   public final Packed packed;
 
   protected PackedOrTable(SlabAllocator memory) {
@@ -24,6 +34,8 @@ public abstract class PackedOrTable implements StoredType, ValueLoader {
 
   /** Returns the reusable view through which hashtable-encoded values are accessed. */
   protected abstract ItemTable table();
+
+  protected abstract Rdb rdb();
 
   @Override
   public long externalBytes(long entry) {
@@ -71,5 +83,33 @@ public abstract class PackedOrTable implements StoredType, ValueLoader {
     table.compact(cursor, mover, Relocation.UNSHARED);
     table.store(entry);
     return cursor.part() < ItemTable.COMPACTION_PHASES;
+  }
+
+  @Override
+  public void save(long entry, ValueSink to) {
+    rdb().save(entry, to);
+  }
+
+  @Override
+  public Walk startSaving(long entry, SliceSink to) {
+    return rdb().startSaving(entry, to);
+  }
+
+  @Override
+  public boolean reads(int rdbType) {
+    return rdb().reads(rdbType);
+  }
+
+  @Override
+  public long load(
+      int rdbType,
+      ValueSource from,
+      Database database,
+      long keyAddress,
+      int keyLength,
+      long hash,
+      long expireAtMillis)
+      throws IOException {
+    return rdb().load(rdbType, from, database, keyAddress, keyLength, hash, expireAtMillis);
   }
 }

@@ -9,6 +9,7 @@ import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.struct.Listpack;
 import dev.millrace.engine.struct.Walk;
 import dev.millrace.engine.value.Packed;
+import dev.millrace.engine.value.PackedOrTable;
 import dev.millrace.engine.value.ValueFormatException;
 import dev.millrace.engine.value.ValueSink;
 import dev.millrace.engine.value.ValueSource;
@@ -27,7 +28,7 @@ import java.io.IOException;
  *
  * <p>Owned by: executor thread.
  */
-final class HashRdb {
+final class HashRdb implements PackedOrTable.Rdb {
   static final int PLAIN = 4;
   static final int ZIPMAP = 9;
   static final int ZIPLIST = 13;
@@ -55,7 +56,8 @@ final class HashRdb {
     this.memory = memory;
   }
 
-  static boolean reads(int rdbType) {
+  @Override
+  public boolean reads(int rdbType) {
     return switch (rdbType) {
       case PLAIN, ZIPMAP, ZIPLIST, LISTPACK, WITH_EXPIRIES, LISTPACK_WITH_EXPIRIES -> true;
       case WITH_EXPIRIES_EARLY, LISTPACK_WITH_EXPIRIES_EARLY, VALKEY_WITH_EXPIRIES -> true;
@@ -63,7 +65,8 @@ final class HashRdb {
     };
   }
 
-  void save(long entry, ValueSink to) {
+  @Override
+  public void save(long entry, ValueSink to) {
     if (!type.isTable(entry)) {
       long lp = Packed.address(entry);
       to.type(LISTPACK);
@@ -112,7 +115,8 @@ final class HashRdb {
    * Starts saving a large hash incrementally, in the format of {@link #save}. Fields are written in
    * the order in which they are visited.
    */
-  Walk startSaving(long entry, ValueSink to) {
+  @Override
+  public Walk startSaving(long entry, ValueSink to) {
     if (Entry.hasExpiringFields(entry)) {
       long base = beginWithExpiries(entry, to);
       return type.table().startWalk(entry, item -> saveExpiring(item, base, to));
@@ -122,7 +126,8 @@ final class HashRdb {
     return type.table().startWalk(entry, item -> saveItem(item, to));
   }
 
-  long load(
+  @Override
+  public long load(
       int rdbType,
       ValueSource from,
       Database database,

@@ -8,6 +8,7 @@ import dev.millrace.engine.struct.Intset;
 import dev.millrace.engine.struct.Listpack;
 import dev.millrace.engine.struct.Walk;
 import dev.millrace.engine.value.Packed;
+import dev.millrace.engine.value.PackedOrTable;
 import dev.millrace.engine.value.ValueFormatException;
 import dev.millrace.engine.value.ValueSink;
 import dev.millrace.engine.value.ValueSource;
@@ -19,7 +20,7 @@ import java.io.IOException;
  *
  * <p>Owned by: executor thread.
  */
-final class SetRdb {
+final class SetRdb implements PackedOrTable.Rdb {
   static final int PLAIN = 2;
   static final int INTSET = 11;
   static final int LISTPACK = 20;
@@ -31,11 +32,13 @@ final class SetRdb {
     this.type = type;
   }
 
-  static boolean reads(int rdbType) {
+  @Override
+  public boolean reads(int rdbType) {
     return rdbType == PLAIN || rdbType == INTSET || rdbType == LISTPACK;
   }
 
-  void save(long entry, ValueSink to) {
+  @Override
+  public void save(long entry, ValueSink to) {
     if (Entry.encoding(entry) == SetType.INTSET) {
       long set = Packed.address(entry);
       to.type(INTSET);
@@ -59,14 +62,16 @@ final class SetRdb {
    * Starts saving a large set incrementally, in the format of {@link #save}. Members are written in
    * the order in which they are visited.
    */
-  Walk startSaving(long entry, ValueSink to) {
+  @Override
+  public Walk startSaving(long entry, ValueSink to) {
     to.type(PLAIN);
     to.length(type.size(entry));
     return type.table()
         .startWalk(entry, item -> to.string(MemberItem.address(item), MemberItem.length(item)));
   }
 
-  long load(
+  @Override
+  public long load(
       int rdbType,
       ValueSource from,
       Database database,

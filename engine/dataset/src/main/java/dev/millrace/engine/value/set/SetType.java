@@ -12,16 +12,11 @@ import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.struct.EntryVisitor;
 import dev.millrace.engine.struct.Intset;
 import dev.millrace.engine.struct.Listpack;
-import dev.millrace.engine.struct.Walk;
 import dev.millrace.engine.value.EncodingLimits;
 import dev.millrace.engine.value.ItemTable;
 import dev.millrace.engine.value.Packed;
 import dev.millrace.engine.value.PackedOrTable;
 import dev.millrace.engine.value.Sample;
-import dev.millrace.engine.value.SliceSink;
-import dev.millrace.engine.value.ValueSink;
-import dev.millrace.engine.value.ValueSource;
-import java.io.IOException;
 import java.util.random.RandomGenerator;
 
 /**
@@ -558,30 +553,7 @@ public final class SetType extends PackedOrTable {
   }
 
   @Override
-  public void save(long entry, ValueSink to) {
-    rdb.save(entry, to);
-  }
-
-  @Override
-  public Walk startSaving(long entry, SliceSink to) {
-    return rdb.startSaving(entry, to);
-  }
-
-  @Override
-  public boolean reads(int rdbType) {
-    return SetRdb.reads(rdbType);
-  }
-
-  @Override
-  public long load(
-      int rdbType,
-      ValueSource from,
-      Database database,
-      long keyAddress,
-      int keyLength,
-      long hash,
-      long expireAtMillis)
-      throws IOException {
-    return rdb.load(rdbType, from, database, keyAddress, keyLength, hash, expireAtMillis);
+  protected Rdb rdb() {
+    return rdb;
   }
 }

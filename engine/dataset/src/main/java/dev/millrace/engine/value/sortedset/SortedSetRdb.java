@@ -11,6 +11,7 @@ import dev.millrace.engine.struct.TreeCursor;
 import dev.millrace.engine.struct.Walk;
 import dev.millrace.engine.value.ItemTable;
 import dev.millrace.engine.value.Packed;
+import dev.millrace.engine.value.PackedOrTable;
 import dev.millrace.engine.value.ValueFormatException;
 import dev.millrace.engine.value.ValueSink;
 import dev.millrace.engine.value.ValueSource;
@@ -24,7 +25,7 @@ import java.io.IOException;
  *
  * <p>Owned by: executor thread.
  */
-final class SortedSetRdb {
+final class SortedSetRdb implements PackedOrTable.Rdb {
   private static final int TEXT_SCORES = 3;
   private static final int BINARY_SCORES = 5;
   private static final int ZIPLIST = 12;
@@ -60,14 +61,16 @@ final class SortedSetRdb {
     this.saved = new ScoredTable(memory, walks);
   }
 
-  static boolean reads(int rdbType) {
+  @Override
+  public boolean reads(int rdbType) {
     return rdbType == TEXT_SCORES
         || rdbType == BINARY_SCORES
         || rdbType == ZIPLIST
         || rdbType == LISTPACK;
   }
 
-  void save(long entry, ValueSink to) {
+  @Override
+  public void save(long entry, ValueSink to) {
     if (!type.isTable(entry)) {
       long lp = Packed.address(entry);
       to.type(LISTPACK);
@@ -85,7 +88,8 @@ final class SortedSetRdb {
   /**
    * Starts saving a large sorted set incrementally, in the format of {@link #save} but unordered.
    */
-  Walk startSaving(long entry, ValueSink to) {
+  @Override
+  public Walk startSaving(long entry, ValueSink to) {
     to.type(BINARY_SCORES);
     to.length(ItemTable.size(entry));
     return type.table().startWalk(entry, item -> saveItem(item, to));
@@ -96,7 +100,8 @@ final class SortedSetRdb {
     to.eightBytes(Double.doubleToRawLongBits(ScoredItem.score(item)));
   }
 
-  long load(
+  @Override
+  public long load(
       int rdbType,
       ValueSource from,
       Database database,

@@ -12,15 +12,10 @@ import dev.millrace.engine.struct.EntryVisitor;
 import dev.millrace.engine.struct.Listpack;
 import dev.millrace.engine.struct.Tree;
 import dev.millrace.engine.struct.TreeCursor;
-import dev.millrace.engine.struct.Walk;
 import dev.millrace.engine.value.EncodingLimits;
 import dev.millrace.engine.value.ItemTable;
 import dev.millrace.engine.value.Packed;
 import dev.millrace.engine.value.PackedOrTable;
-import dev.millrace.engine.value.SliceSink;
-import dev.millrace.engine.value.ValueSink;
-import dev.millrace.engine.value.ValueSource;
-import java.io.IOException;
 
 /**
  * The sorted set type: members ordered by score, then by their bytes. A small sorted set is a
@@ -493,30 +488,7 @@ public final class SortedSetType extends PackedOrTable {
   }
 
   @Override
-  public void save(long entry, ValueSink to) {
-    rdb.save(entry, to);
-  }
-
-  @Override
-  public Walk startSaving(long entry, SliceSink to) {
-    return rdb.startSaving(entry, to);
-  }
-
-  @Override
-  public boolean reads(int rdbType) {
-    return SortedSetRdb.reads(rdbType);
-  }
-
-  @Override
-  public long load(
-      int rdbType,
-      ValueSource from,
-      Database database,
-      long keyAddress,
-      int keyLength,
-      long hash,
-      long expireAtMillis)
-      throws IOException {
-    return rdb.load(rdbType, from, database, keyAddress, keyLength, hash, expireAtMillis);
+  protected Rdb rdb() {
+    return rdb;
   }
 }
