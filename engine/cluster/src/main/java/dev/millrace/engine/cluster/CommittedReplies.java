@@ -21,7 +21,7 @@ final class CommittedReplies {
   /** On a leader, holds the client's reply until all that this node has written is committed. */
   void hold(Client client) {
     if (commit.get().isLeader()) {
-      client.sawData(true);
+      client.unsent().sawData(true);
     }
   }
 

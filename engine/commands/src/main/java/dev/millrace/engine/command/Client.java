@@ -26,13 +26,6 @@ public final class Client {
     STREAM
   }
 
-  private enum Seen {
-    NOTHING,
-    CHANNELS,
-    KEYS,
-    WRITES
-  }
-
   private enum Stage {
     OPEN,
     /** No further commands run; the connection closes once its replies are sent. */
@@ -48,6 +41,7 @@ public final class Client {
   private final Watcher watcher = new Watcher();
   private final CountedMemory counted = new CountedMemory();
   private final ClientOptions options = new ClientOptions();
+  private final UnsentReplies unsent = new UnsentReplies();
 
   private int database;
   private String name = "";
@@ -71,13 +65,9 @@ public final class Client {
   private @Nullable Blocker blocker;
   private long blockedUntilMillis;
   private boolean outputPending;
-  private Seen seen = Seen.NOTHING;
-  private boolean gotMessage;
   private final LargestOutput largestOutput = new LargestOutput();
-  private int repliesHeld;
 
   private long writtenOffset;
-  private long awaitedOffset;
   private boolean executing;
   private boolean runsScript;
   private @Nullable Object replica;
@@ -360,69 +350,8 @@ public final class Client {
     this.outputPending = value;
   }
 
-  /**
-   * Whether the client's unsent replies may depend on the dataset. Such replies may have to wait
-   * until earlier writes are persisted or committed.
-   */
-  public boolean sawData() {
-    return seen != Seen.NOTHING;
-  }
-
-  public void sawData(boolean value) {
-    seen = !value ? Seen.NOTHING : seen == Seen.WRITES ? seen : Seen.KEYS;
-  }
-
-  /** Records that the client has run a write command, itself or in a script. */
-  public void ranWrite() {
-    seen = Seen.WRITES;
-  }
-
-  /** Returns whether {@link #ranWrite} was called since the last call of this method. */
-  public boolean takeRanWrite() {
-    boolean ranWrite = seen == Seen.WRITES;
-    seen = ranWrite ? Seen.KEYS : seen;
-    return ranWrite;
-  }
-
-  /** The offset that the replies of the current batch follow to the AOF; 0 without a write. */
-  public long awaitedOffset() {
-    return awaitedOffset;
-  }
-
-  public void awaitedOffset(long offset) {
-    awaitedOffset = offset;
-  }
-
-  /**
-   * Records that the client has published a Pub/Sub message. Messages are replicated like writes,
-   * so the reply may have to wait like a write's ({@link #sawData}). Publishing reads no key, so it
-   * does not set {@link #sawKeys}.
-   */
-  public void published() {
-    seen = seen == Seen.NOTHING ? Seen.CHANNELS : seen;
-  }
-
-  /** Like {@link #sawData}, but false if the client has only {@link #published} messages. */
-  public boolean sawKeys() {
-    return seen == Seen.KEYS || seen == Seen.WRITES;
-  }
-
-  /** Whether the unsent output contains a push message, such as a Pub/Sub message. */
-  public boolean gotMessage() {
-    return gotMessage;
-  }
-
-  public void gotMessage(boolean value) {
-    this.gotMessage = value;
-  }
-
-  /** Number of this client's replies that wait for writes to be persisted or committed. */
-  public int repliesHeld() {
-    return repliesHeld;
-  }
-
-  public void repliesHeld(int count) {
-    this.repliesHeld = count;
+  public UnsentReplies unsent() {
+    return unsent;
   }
 
   /** Replication offset after the last write of this client, for WAIT. */

@@ -252,7 +252,7 @@ final class ConsensusNode
         && current.peers().mustCommitFirst(reads, verdict)) {
       // Delay the reply to the follower until the current writes are committed. Committing requires
       // valid leases, so the wait also proves that this node is still the leader.
-      from.client().sawData(true);
+      from.client().unsent().sawData(true);
     }
     return verdict.name();
   }
@@ -337,7 +337,7 @@ final class ConsensusNode
   @Override
   public boolean isInSync(Replica replica) {
     Group group = member == null ? null : member.group();
-    return group != null && group.members().containsKey(replica.nodeName());
+    return group != null && group.members().containsKey(replica.options().nodeName());
   }
 
   @Override

@@ -145,7 +145,7 @@ final class LeaderClients {
   }
 
   private void close(Client client) {
-    if (client.isBlocked() || client.isSuspended() || client.repliesHeld() > 0) {
+    if (client.isBlocked() || client.isSuspended() || client.unsent().held() > 0) {
       client.kill();
     } else {
       // Flush pending replies before closing, because they may acknowledge writes.

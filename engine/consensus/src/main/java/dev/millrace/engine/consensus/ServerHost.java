@@ -122,7 +122,7 @@ final class ServerHost implements Host {
 
   /** Whether a replica is a node of the group, and not a stock replica or a backup. */
   static boolean isNode(Replica replica) {
-    return !replica.nodeName().isEmpty();
+    return !replica.options().nodeName().isEmpty();
   }
 
   void onHello(Replica replica, Message.Hello greeting) {
@@ -276,7 +276,7 @@ final class ServerHost implements Host {
   private record ReplicaFollower(Replica replica, Message.Hello hello) implements Follower {
     @Override
     public String node() {
-      return replica.nodeName();
+      return replica.options().nodeName();
     }
 
     @Override

@@ -328,9 +328,9 @@ public final class Dispatcher implements AutoCloseable {
       Client client, Request request, Command command, CommandHandler handler, long nowMillis) {
     call.begin(client, request, command, nowMillis);
     if (command.touchesData() && command.has(CommandFlag.PUBSUB)) {
-      client.published();
+      client.unsent().published();
     } else if (command.touchesData()) {
-      client.sawData(true);
+      client.unsent().sawData(true);
     }
     boolean failed;
     long errorsBefore = client.reply().errors();
@@ -351,7 +351,7 @@ public final class Dispatcher implements AutoCloseable {
     call.replyBytes(client.reply().bytesPending() - replyMark);
     if (countsAsWrite(client, command, effects.count() > effectsBefore)) {
       // In a script, the current client is its caller.
-      Objects.requireNonNullElse(call.current(), client).ranWrite();
+      Objects.requireNonNullElse(call.current(), client).unsent().ranWrite();
     }
     call.end();
     garbage.payForAllocations(allocated);

@@ -108,7 +108,7 @@ public final class ReplyGate {
     if (entry == null || entry.isPending == null || !client.equals(entry.client)) {
       entry = new Held();
       entry.client = client;
-      client.repliesHeld(client.repliesHeld() + 1);
+      client.unsent().hold();
       held.add(entry);
     }
     entry.isPending = isPending;
@@ -121,20 +121,20 @@ public final class ReplyGate {
    * @param offset replication offset at the end of the iteration
    */
   void send(Client client, @Nullable RequestBatch completes, long offset) {
-    boolean sawData = client.sawData();
-    boolean sawKeys = client.sawKeys();
-    boolean gotMessage = client.gotMessage();
-    if (client.takeRanWrite() && !commit.isSynchronous()) {
-      client.awaitedOffset(awaitedWrite(client));
+    boolean sawData = client.unsent().sawData();
+    boolean sawKeys = client.unsent().sawKeys();
+    boolean gotMessage = client.unsent().gotMessage();
+    if (client.unsent().takeRanWrite() && !commit.isSynchronous()) {
+      client.unsent().awaitedOffset(awaitedWrite(client));
     }
     // An offset beyond the end is from before a full sync.
-    long ownWrite = client.awaitedOffset() <= offset ? client.awaitedOffset() : 0;
-    client.gotMessage(false);
+    long ownWrite = client.unsent().awaitedOffset() <= offset ? client.unsent().awaitedOffset() : 0;
+    client.unsent().gotMessage(false);
     // Remember that the client has read data until its whole request batch has run. A command may
     // read data now, then wait, and reply only in a later executor loop iteration.
     if (completes != null) {
-      client.sawData(false);
-      client.awaitedOffset(0);
+      client.unsent().sawData(false);
+      client.unsent().awaitedOffset(0);
     }
     Connection connection = client.connection();
     if (connection == null) {
@@ -156,7 +156,7 @@ public final class ReplyGate {
     entry.first = client.reply().take();
     entry.bytes = entry.first == null ? 0 : entry.first.chainMemoryBytes();
     connection.addHeldBytes(entry.bytes);
-    client.repliesHeld(client.repliesHeld() + 1);
+    client.unsent().hold();
     entry.completes = completes;
     entry.closeAfter = client.isClosing();
     held.add(entry);
@@ -180,7 +180,7 @@ public final class ReplyGate {
   }
 
   private boolean maySend(Client client, boolean sawData, long offset) {
-    if (client.repliesHeld() > 0) {
+    if (client.unsent().held() > 0) {
       return false;
     }
     if (commit.isSynchronous()) {
@@ -256,7 +256,7 @@ public final class ReplyGate {
 
   private void recycle(Held entry) {
     Client client = clientOf(entry);
-    client.repliesHeld(client.repliesHeld() - 1);
+    client.unsent().release();
     // Barriers are rare, so they are allocated and never reused.
     if (entry.isPending == null) {
       entry.client = null;

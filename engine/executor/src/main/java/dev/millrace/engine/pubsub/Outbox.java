@@ -219,7 +219,7 @@ public final class Outbox implements OutputBound {
 
   private void endMessage(Client client) {
     receiver = null;
-    client.gotMessage(true);
+    client.unsent().gotMessage(true);
     clients.wrote(client);
     long hard = limitFor(client).hardBytes();
     if (hard != 0 && !client.isClosing()) {

@@ -57,8 +57,10 @@ final class BaseResumptions {
    * has.
    */
   Result decide(Replica replica, ResyncDecision full, ResyncSources sources) {
-    BasePart part = replica.partialBase();
-    if (part == null || !replica.resumesBases() || !replica.wantsWholeDataset()) {
+    BasePart part = replica.options().partialBase();
+    if (part == null
+        || !replica.options().resumesBases()
+        || !replica.options().wantsWholeDataset()) {
       return new Result(full, null);
     }
     BaseFile held = pinned(part);
@@ -123,7 +125,7 @@ final class BaseResumptions {
    */
   BaseFile announce(Replica replica, ReplicaSender sender, BaseFile base) {
     BaseIdentity identity = base.identityUnder(history.get().id());
-    if (identity == null || !replica.resumesBases()) {
+    if (identity == null || !replica.options().resumesBases()) {
       return base;
     }
     BasePart start = Objects.requireNonNullElse(base.start(), new BasePart(identity, 0));

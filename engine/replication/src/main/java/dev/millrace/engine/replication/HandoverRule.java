@@ -41,7 +41,7 @@ record HandoverRule(ToLongFunction<Replica> lagMillis, LongSupplier limitSeconds
         if (found == null) {
           return;
         }
-        String target = replica.address() + " " + replica.listeningPort();
+        String target = replica.address() + " " + replica.options().listeningPort();
         refusal = replica.name() + ": " + found.message().replace("<host> <port>", target);
       }
     }
@@ -61,7 +61,7 @@ record HandoverRule(ToLongFunction<Replica> lagMillis, LongSupplier limitSeconds
     long limit = limitSeconds.getAsLong();
     return PromotionRule.refusal(
         new ReplicaFacts(
-            replica.lacksData() ? Content.SKIPPED_DATA : Content.COMPLETE,
+            replica.options().lacksData() ? Content.SKIPPED_DATA : Content.COMPLETE,
             lag,
             0,
             lag,

@@ -124,7 +124,7 @@ final class RdbChannels {
     if (client == null
         || !(client.replica() instanceof Replica channel)
         || !replicas.channels().contains(channel)
-        || channel.request() != Replica.Request.DATASET_FOR_ANOTHER
+        || channel.options().request() != ReplicaOptions.Request.DATASET_FOR_ANOTHER
         || channel.main() != null) {
       throw new CommandError("ERR Unrecognized RDB client id " + channelClientId);
     }
@@ -161,7 +161,8 @@ final class RdbChannels {
       Replica channel, ReplicaSender sender, Announcement announcement, @Nullable BaseFile rest) {
     replicas.attachChannel(channel);
     linkToMain(channel);
-    if (!channel.request().hasStream() && channel.wantedPart() != Replica.Part.ALL) {
+    if (!channel.options().request().hasStream()
+        && channel.options().wantedPart() != ReplicaOptions.Part.ALL) {
       sendWithoutKeys(channel, sender, announcement);
       return;
     }
@@ -175,7 +176,7 @@ final class RdbChannels {
     channel.enter(Replica.State.SEND_BASE);
     long offset = backlog.held().end();
     byte[] rdb =
-        channel.wantedPart() == Replica.Part.FUNCTIONS
+        channel.options().wantedPart() == ReplicaOptions.Part.FUNCTIONS
             ? fullSyncs.functionsRdb(offset)
             : fullSyncs.emptyRdb(offset);
     sender.sendLine(announcement.line(offset, 0) + "$" + rdb.length + "\r\n");
@@ -195,12 +196,14 @@ final class RdbChannels {
 
     @Override
     public boolean mustKnowDatabase() {
-      return channel.main() == null && channel.request() == Replica.Request.DATASET_FOR_ANOTHER;
+      return channel.main() == null
+          && channel.options().request() == ReplicaOptions.Request.DATASET_FOR_ANOTHER;
     }
 
     @Override
     public boolean isRdbOnly() {
-      return channel.main() == null && channel.request() != Replica.Request.DATASET_FOR_ANOTHER;
+      return channel.main() == null
+          && channel.options().request() != ReplicaOptions.Request.DATASET_FOR_ANOTHER;
     }
 
     @Override
@@ -237,7 +240,8 @@ final class RdbChannels {
         resync.recordBase(base);
       }
       BaseFile announced = resumptions.announce(replica(), sender, base);
-      sender.sendBaseOnly(announced, main != null && main.readsValkeyFormat() ? main : channel);
+      sender.sendBaseOnly(
+          announced, main != null && main.options().readsValkeyFormat() ? main : channel);
     }
 
     @Override
@@ -245,9 +249,9 @@ final class RdbChannels {
       // Each connection has its own handshake. The main one says what kind of server the replica
       // is.
       return !sender.isClosed()
-          && channel.has(Capability.EOF)
-          && replica().accepts(base)
-          && (!channel.readsValkeyFormat() || channel.accepts(base));
+          && channel.options().has(Capability.EOF)
+          && replica().options().accepts(base)
+          && (!channel.options().readsValkeyFormat() || channel.options().accepts(base));
     }
 
     @Override
@@ -295,7 +299,7 @@ final class RdbChannels {
         // Leave a backup client's connection open after the RDB is sent. The client sends
         // keepalives while it is still reading. On a closed socket, a keepalive would trigger a TCP
         // reset, and the client would lose the end of the RDB.
-        if (!sent || !channel.resumesBases()) {
+        if (!sent || !channel.options().resumesBases()) {
           ReplicaLinks.close(channel);
         }
       });
@@ -322,7 +326,7 @@ final class RdbChannels {
    * success. The disconnect must therefore not be recorded as a failure.
    */
   static boolean isRdbOnlyTransfer(Replica channel) {
-    return channel.request() == Replica.Request.DATASET_ONLY
+    return channel.options().request() == ReplicaOptions.Request.DATASET_ONLY
         && channel.state() == Replica.State.SEND_BASE;
   }
 

@@ -1,21 +1,17 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.transfer.BaseFile;
-import dev.millrace.aof.transfer.GrowingBase;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.net.Connection;
-import java.util.EnumSet;
 import java.util.Objects;
-import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The master's state for one replica: its handshake options, sync state and acknowledgements.
+ * The master's state for one replica: its sync state and its position.
  *
  * <p>Owned by: executor thread.
  */
@@ -86,51 +82,14 @@ public final class Replica {
     SUPERSEDED
   }
 
-  /**
-   * What a replica asks the master to send. If the replica's REPLCONF options conflict, a later
-   * constant of this enum overrides an earlier one.
-   */
-  enum Request {
-    DATASET_AND_STREAM,
-    /** {@code REPLCONF sync-less}: the stream only. A full sync sends an empty RDB. */
-    STREAM_ONLY,
-    /** {@code REPLCONF rdb-only}: the RDB only, without the stream. */
-    DATASET_ONLY,
-    /**
-     * {@code REPLCONF rdb-channel}: the RDB for a replica that gets the stream on another
-     * connection.
-     */
-    DATASET_FOR_ANOTHER;
-
-    boolean hasStream() {
-      return this == DATASET_AND_STREAM || this == STREAM_ONLY;
-    }
-  }
-
-  /** Which part of the dataset to send. */
-  enum Part {
-    ALL,
-    FUNCTIONS,
-    NOTHING
-  }
-
-  private static final int PORT_MAX = 65_535;
   private static final Pattern UNPRINTABLE = Pattern.compile("[^!-~]|[,=]");
 
   private final Client client;
+  private final ReplicaOptions options = new ReplicaOptions();
   private State state = State.HANDSHAKE;
-  private int listeningPort;
-  private String announcedAddress = "";
-  private boolean valkeyFormat;
   private boolean needsCurrentBase;
-  private String nodeName = "";
-  private final Set<Capability> capabilities = EnumSet.noneOf(Capability.class);
-  private Request request = Request.DATASET_AND_STREAM;
-  private Part wantedPart = Part.ALL;
-  private @Nullable BasePart partialBase;
   private @Nullable Replica main;
   private @Nullable Replica channel;
-  private boolean acknowledges = true;
   private @Nullable ReplicationId followedId;
   private PositionState positionState = PositionState.UNKNOWN;
   private boolean isWritable = true;
@@ -152,6 +111,10 @@ public final class Replica {
     return client;
   }
 
+  public ReplicaOptions options() {
+    return options;
+  }
+
   public State state() {
     return state;
   }
@@ -167,19 +130,6 @@ public final class Replica {
     }
   }
 
-  /** The replica's announced client port, or 0. */
-  public int listeningPort() {
-    return listeningPort;
-  }
-
-  void listeningPort(int port) {
-    this.listeningPort = port;
-  }
-
-  void announcedAddress(String address) {
-    this.announcedAddress = printable(address);
-  }
-
   /**
    * Replaces with {@code ?} each character that would break a field or line in INFO or the server
    * log. Valid host names and IP addresses are unaffected.
@@ -188,19 +138,10 @@ public final class Replica {
     return UNPRINTABLE.matcher(address).replaceAll("?");
   }
 
-  /** The replica's consensus node name; empty if it is not a consensus node. */
-  public String nodeName() {
-    return nodeName;
-  }
-
-  void nodeName(String name) {
-    this.nodeName = name;
-  }
-
   /** The announced address, or else the peer address, without the port. */
   public String address() {
-    if (!announcedAddress.isEmpty()) {
-      return announcedAddress;
+    if (!options.announcedAddress().isEmpty()) {
+      return options.announcedAddress();
     }
     return printable(withoutPort(remoteAddress()));
   }
@@ -218,7 +159,7 @@ public final class Replica {
 
   /** The address at which the replica serves clients. */
   public ReplicaOf announced() {
-    return new ReplicaOf(address(), listeningPort);
+    return new ReplicaOf(address(), options.listeningPort());
   }
 
   /** The replica's name in the server log. */
@@ -249,41 +190,6 @@ public final class Replica {
     return client.connection() == null ? "" : client.connection().remoteAddress();
   }
 
-  boolean has(Capability capability) {
-    return capabilities.contains(capability);
-  }
-
-  /** Records a capability; unknown ones are ignored. */
-  void addCapability(String label) {
-    Capability capability = Capability.named(label);
-    if (capability != null) {
-      capabilities.add(capability);
-    }
-  }
-
-  Request request() {
-    return request;
-  }
-
-  /** Turns a REPLCONF option such as {@code rdb-only} on or off. */
-  void request(Request option, boolean isOn) {
-    if (isOn && option.compareTo(request) > 0) {
-      request = option;
-    } else if (!isOn && option == request) {
-      request = Request.DATASET_AND_STREAM;
-    }
-  }
-
-  /** Records the Valkey version that the replica announced. */
-  void valkeyVersion(String version) {
-    valkeyFormat = version.matches("(9|[1-9][0-9]+)\\..*");
-  }
-
-  /** Valkey announces its version only on its main connection. */
-  void takeVersionOf(Replica main) {
-    valkeyFormat = main.valkeyFormat;
-  }
-
   /**
    * Whether both connections come from one server. Valkey's second connection may lack the {@code
    * replica-announce-ip} of its first.
@@ -291,21 +197,8 @@ public final class Replica {
   boolean isSameServerAs(Replica other) {
     return name().equals(other.name())
         || (isServer()
-            && listeningPort == other.listeningPort
+            && options.listeningPort() == other.options.listeningPort()
             && withoutPort(remoteAddress()).equals(withoutPort(other.remoteAddress())));
-  }
-
-  /** Whether the replica runs Valkey 9 or later, which has its own RDB format. */
-  boolean readsValkeyFormat() {
-    return valkeyFormat && !has(Capability.MILLRACE);
-  }
-
-  /**
-   * Whether the replica can resume an interrupted RDB transfer. An RDB converted to Valkey's format
-   * cannot be resumed.
-   */
-  boolean resumesBases() {
-    return has(Capability.RESUME_BASE) && !readsValkeyFormat();
   }
 
   /** Whether it could be promoted while it replays the writes after an old base. */
@@ -315,46 +208,6 @@ public final class Replica {
 
   void needsCurrentBase(boolean value) {
     needsCurrentBase = value;
-  }
-
-  /** Whether this base may be sent before its length is known. */
-  boolean accepts(GrowingBase base) {
-    // The stream follows an EOF marker only after an ACK.
-    if (!has(Capability.EOF) || !acknowledges) {
-      return false;
-    }
-    if (readsValkeyFormat()) {
-      return !base.hasExpiringFields();
-    }
-    // Without a trailer, a Millrace peer needs the length to resume and to plan its load.
-    return resumesBases() ? has(Capability.BASE_TRAILER) : !has(Capability.MILLRACE);
-  }
-
-  /**
-   * Whether this connection requested an RDB with all keys. In a dual-channel sync, this is true
-   * only for the main connection, although the second connection carries the RDB.
-   */
-  boolean wantsWholeDataset() {
-    return (request == Request.DATASET_AND_STREAM || request == Request.DATASET_ONLY)
-        && wantedPart == Part.ALL;
-  }
-
-  /** The partial snapshot that the replica kept from an interrupted full sync, or null. */
-  @Nullable BasePart partialBase() {
-    return partialBase;
-  }
-
-  void partialBase(BasePart part) {
-    this.partialBase = part;
-  }
-
-  /** The part of the dataset requested by an RDB-only connection. */
-  Part wantedPart() {
-    return wantedPart;
-  }
-
-  void wantedPart(Part value) {
-    this.wantedPart = value;
   }
 
   /**
@@ -374,15 +227,6 @@ public final class Replica {
   /** This replica's RDB connection, or null. */
   @Nullable Replica channel() {
     return channel;
-  }
-
-  /** Whether the replica sends REPLCONF ACK. False if it connected with legacy SYNC. */
-  public boolean acknowledges() {
-    return acknowledges;
-  }
-
-  void neverAcknowledges() {
-    this.acknowledges = false;
   }
 
   /** The last acknowledged replication offset. */
@@ -431,12 +275,12 @@ public final class Replica {
    * announces a listening port.
    */
   public boolean isServer() {
-    return listeningPort > 0 && listeningPort <= PORT_MAX;
+    return options.hasPort();
   }
 
   /** Whether this is a Redis or Valkey server. */
   boolean isStock() {
-    return isServer() && !has(Capability.MILLRACE);
+    return isServer() && !options.has(Capability.MILLRACE);
   }
 
   /** Whether this is a server that receives the stream. */
@@ -446,12 +290,7 @@ public final class Replica {
 
   /** Whether it counts as a copy of a write: only if a failover could promote it. */
   boolean isCopy() {
-    return isOnlineServer() && !lacksData();
-  }
-
-  /** Whether its dataset lacks writes on purpose, by a delay or {@code repl-sync-less}. */
-  boolean lacksData() {
-    return has(Capability.DELAYED) || request == Request.STREAM_ONLY;
+    return isOnlineServer() && !options.lacksData();
   }
 
   /**
@@ -476,7 +315,7 @@ public final class Replica {
     }
     long sent = Math.max(ackOffset, sender == null ? 0 : sender.sentOffset());
     return new AbsentReplica(
-        new ReplicaOf(address(), isServer() ? listeningPort : 0),
+        new ReplicaOf(address(), isServer() ? options.listeningPort() : 0),
         followedId,
         ackOffset,
         sent,

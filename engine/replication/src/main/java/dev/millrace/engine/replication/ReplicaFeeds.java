@@ -93,12 +93,14 @@ final class ReplicaFeeds {
 
   /** Negotiates the compression of a link; null for a plain link. Executor thread. */
   @Nullable LinkCompression compressionFor(Replica replica, ReplicationOptions terms) {
-    if (!terms.compresses() || !replica.has(Capability.ZSTD) || !replica.acknowledges()) {
+    if (!terms.compresses()
+        || !replica.options().has(Capability.ZSTD)
+        || !replica.options().acknowledges()) {
       return null;
     }
     BaseFormat compressed =
-        replica.has(Capability.MILLRACE) ? BaseFormat.FRAMES : BaseFormat.ONE_FRAME;
+        replica.options().has(Capability.MILLRACE) ? BaseFormat.FRAMES : BaseFormat.ONE_FRAME;
     return new LinkCompression(
-        replica.has(Capability.EOF) ? compressed : BaseFormat.PLAIN, counters());
+        replica.options().has(Capability.EOF) ? compressed : BaseFormat.PLAIN, counters());
   }
 }

@@ -346,7 +346,7 @@ public final class ReplicaLinks implements Periodic {
             feeds.compressionFor(replica, settings),
             new Progress(replica),
             consensus.waitsFor(replica));
-    if (replica.isServer() && !replica.has(Capability.DELAYED)) {
+    if (replica.isServer() && !replica.options().has(Capability.DELAYED)) {
       sender.precedeReplies();
     }
     replica.sender(sender);
@@ -377,7 +377,7 @@ public final class ReplicaLinks implements Periodic {
           "replica {} is served from the in-memory backlog from offset {}",
           replica.remoteAddress(),
           sender.sentOffset());
-      if (!replica.acknowledges()) {
+      if (!replica.options().acknowledges()) {
         // This replica sends no ACKs, so treat everything sent as received.
         long offset = sender.sentOffset();
         ring.submit(() -> reached(replica, offset));
@@ -537,7 +537,7 @@ public final class ReplicaLinks implements Periodic {
   }
 
   private boolean isSilent(Replica replica, long nowMillis) {
-    return replica.acknowledges()
+    return replica.options().acknowledges()
         && nowMillis - replica.ackMillis() > settings.timeoutSeconds() * SECOND_MILLIS;
   }
 }

@@ -89,7 +89,7 @@ final class ReplicaListCommand {
                 status,
                 position.afterCrash(position.sinceMillis()),
                 null,
-                replica.has(Capability.MILLRACE)));
+                replica.options().has(Capability.MILLRACE)));
       }
     }
     return known;

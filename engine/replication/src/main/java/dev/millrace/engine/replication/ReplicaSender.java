@@ -269,7 +269,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
 
   private void sendBase(BaseFile base, Replica to, BaseDelivery.Next next) {
     handToTransfer(
-        new BaseDelivery(base, to.readsValkeyFormat() ? ValkeyBase::new : null, next),
+        new BaseDelivery(base, to.options().readsValkeyFormat() ? ValkeyBase::new : null, next),
         base.offset());
   }
 

@@ -74,7 +74,7 @@ public final class ReplicasAtShutdown {
         LOG.warn(
             "Lagging replica {}:{} reported offset {} behind master, state={}",
             replica.address(),
-            replica.listeningPort(),
+            replica.options().listeningPort(),
             offset - replica.ackOffset(),
             replica.state().label());
       }

@@ -311,7 +311,7 @@ public final class ReplicationCommands implements CommandGroup {
     Replica replica = replication.replicas().of(call.client());
     for (int i = 1; i < call.argc(); i += 2) {
       if (call.is(i, LISTENING_PORT)) {
-        replica.listeningPort((int) call.longArgument(i + 1));
+        replica.options().listeningPort((int) call.longArgument(i + 1));
       } else if (call.is(i, IP_ADDRESS)) {
         if (call.length(i + 1) > 255) {
           throw new CommandError(
@@ -319,35 +319,41 @@ public final class ReplicationCommands implements CommandGroup {
                   + call.length(i + 1)
                   + " bytes");
         }
-        replica.announcedAddress(call.text(i + 1));
+        replica.options().announcedAddress(call.text(i + 1));
 
       } else if (call.is(i, NODE_NAME)) {
-        replica.nodeName(call.text(i + 1));
+        replica.options().nodeName(call.text(i + 1));
       } else if (call.is(i, CONSENSUS)) {
         call.reply().simple(replication.consensus().receive(replica, call.text(i + 1)));
         return;
       } else if (call.is(i, CAPA)) {
-        replica.addCapability(call.request().text(i + 1, 32));
+        replica.options().addCapability(call.request().text(i + 1, 32));
       } else if (call.is(i, SYNC_LESS)) {
-        replica.request(Replica.Request.STREAM_ONLY, call.longArgument(i + 1) != 0);
+        replica
+            .options()
+            .request(ReplicaOptions.Request.STREAM_ONLY, call.longArgument(i + 1) != 0);
       } else if (call.is(i, RESUME_BASE)) {
-        replica.partialBase(parsePartialBase(call.request().text(i + 1, 128)));
+        replica.options().partialBase(parsePartialBase(call.request().text(i + 1, 128)));
       } else if (call.is(i, RDB_CHANNEL)) {
-        replica.request(Replica.Request.DATASET_FOR_ANOTHER, call.longArgument(i + 1) != 0);
+        replica
+            .options()
+            .request(ReplicaOptions.Request.DATASET_FOR_ANOTHER, call.longArgument(i + 1) != 0);
       } else if (call.is(i, MAIN_CLIENT_ID)) {
         replication.pairByMainId(replica, call.longArgument(i + 1));
       } else if (call.is(i, SET_RDB_CLIENT_ID)) {
         replication.pairByChannelId(replica, call.longArgument(i + 1));
       } else if (call.is(i, RDB_ONLY)) {
-        replica.request(Replica.Request.DATASET_ONLY, call.longArgument(i + 1) != 0);
+        replica
+            .options()
+            .request(ReplicaOptions.Request.DATASET_ONLY, call.longArgument(i + 1) != 0);
       } else if (call.is(i, ACK)) {
         // Send no reply to an ACK: a streaming replica does not read replies.
         acknowledged(replica, call, i);
         return;
       } else if (call.is(i, RDB_FILTER_ONLY)) {
-        replica.wantedPart(wantedPart(call.text(i + 1)));
+        replica.options().wantedPart(wantedPart(call.text(i + 1)));
       } else if (call.is(i, VERSION)) {
-        replica.valkeyVersion(call.request().text(i + 1, 32));
+        replica.options().valkeyVersion(call.request().text(i + 1, 32));
       } else {
         throw new CommandError(ErrorTexts.UNKNOWN_REPLCONF_OPTION + ": " + call.text(i));
       }
@@ -364,11 +370,11 @@ public final class ReplicationCommands implements CommandGroup {
   }
 
   /** Parses the space-separated rdb-filter-only list; only {@code functions} is supported. */
-  private static Replica.Part wantedPart(String words) {
-    Replica.Part wanted = Replica.Part.NOTHING;
+  private static ReplicaOptions.Part wantedPart(String words) {
+    ReplicaOptions.Part wanted = ReplicaOptions.Part.NOTHING;
     for (String word : words.split(" ", -1)) {
       if (word.equalsIgnoreCase("functions")) {
-        wanted = Replica.Part.FUNCTIONS;
+        wanted = ReplicaOptions.Part.FUNCTIONS;
       } else if (!word.isEmpty()) {
         throw new CommandError("ERR Unsupported rdb-filter-only option: " + word);
       }
@@ -444,7 +450,7 @@ public final class ReplicationCommands implements CommandGroup {
         reply.array(3);
         reply.bulk(replica.address());
         // Lettuce fails on a number that is not a port.
-        reply.bulk(Integer.toString(replica.isServer() ? replica.listeningPort() : 0));
+        reply.bulk(Integer.toString(replica.isServer() ? replica.options().listeningPort() : 0));
         reply.bulk(Long.toString(replica.ackOffset()));
       }
     }

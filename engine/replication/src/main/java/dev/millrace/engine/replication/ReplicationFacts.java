@@ -74,7 +74,7 @@ final class ReplicationFacts implements ReplicationStatus {
           "ip="
               + replica.address()
               + ",port="
-              + replica.listeningPort()
+              + replica.options().listeningPort()
               + ",state="
               + replica.state().label()
               + ",offset="

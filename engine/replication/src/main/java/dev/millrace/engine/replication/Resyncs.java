@@ -112,7 +112,7 @@ final class Resyncs {
       // As in Redis, a repeated request is ignored.
       return;
     }
-    if (replica.main() != null || !replica.request().hasStream()) {
+    if (replica.main() != null || !replica.options().request().hasStream()) {
       serveRdb(
           replica,
           connection,
@@ -123,7 +123,7 @@ final class Resyncs {
     Psync psync = new Psync(replica, connection, requestedId, firstByte - 1, nowMillis);
     ReplicationId id = psync.id();
     if (id == null
-        || !replica.has(Capability.PSYNC2)
+        || !replica.options().has(Capability.PSYNC2)
         || psync.start() > master.history().validUpTo(id)) {
       answer(psync, true);
       return;
@@ -190,9 +190,9 @@ final class Resyncs {
       // nothing: it spares the master from retaining new writes during the transfer, but the AOF
       // retains them anyway.
       fullSync(replica, sender, true, answer.rest());
-    } else if (replica.request() == Replica.Request.STREAM_ONLY) {
+    } else if (replica.options().request() == ReplicaOptions.Request.STREAM_ONLY) {
       streamOnly(replica, sender, psync.nowMillis());
-    } else if (replica.has(Capability.RDB_CHANNEL_REPL) && settings.rdbChannel()) {
+    } else if (replica.options().has(Capability.RDB_CHANNEL_REPL) && settings.rdbChannel()) {
       fullSyncCount++;
       rdbChannels.offerChannel(replica, sender);
     } else {
@@ -206,7 +206,7 @@ final class Resyncs {
     ReplicaSender sender = master.attach(replica, psync.connection(), psync.nowMillis());
     fullSyncs.ensureLog();
     sender.sendLine(
-        replica.has(Capability.PSYNC2)
+        replica.options().has(Capability.PSYNC2)
             ? "+CONTINUE " + master.history().id() + "\r\n"
             : "+CONTINUE\r\n");
     if (replica.channel() == null) {
@@ -227,9 +227,9 @@ final class Resyncs {
   }
 
   private boolean usesValkeyDualChannel(Replica replica) {
-    return replica.has(Capability.DUAL_CHANNEL)
-        && !replica.has(Capability.RDB_CHANNEL_REPL)
-        && replica.request() == Replica.Request.DATASET_AND_STREAM
+    return replica.options().has(Capability.DUAL_CHANNEL)
+        && !replica.options().has(Capability.RDB_CHANNEL_REPL)
+        && replica.options().request() == ReplicaOptions.Request.DATASET_AND_STREAM
         && replica.channel() == null
         && settings.rdbChannel()
         && fullSyncs.mayTakeBase();
@@ -263,7 +263,8 @@ final class Resyncs {
       return;
     }
     stream.publish();
-    if (replica.main() == null && replica.request() == Replica.Request.DATASET_FOR_ANOTHER) {
+    if (replica.main() == null
+        && replica.options().request() == ReplicaOptions.Request.DATASET_FOR_ANOTHER) {
       serveRdb(
           replica,
           connection,
@@ -273,11 +274,11 @@ final class Resyncs {
           nowMillis);
       return;
     }
-    if (replica.main() != null || !replica.request().hasStream()) {
+    if (replica.main() != null || !replica.options().request().hasStream()) {
       serveRdb(replica, connection, RdbChannels.Announcement.NONE, nowMillis);
       return;
     }
-    replica.neverAcknowledges();
+    replica.options().neverAcknowledges();
     master.replicas().reconnected(replica, null, -1, nowMillis);
     recordDecision(replica, firstSync(connection));
     fullSync(replica, master.attach(replica, connection, nowMillis), false, null);
@@ -320,7 +321,7 @@ final class Resyncs {
           && main.isSameServerAs(channel)) {
         decision = main.pendingFullSync();
         main.pendingFullSync(null);
-        channel.takeVersionOf(main);
+        channel.options().takeVersionOf(main.options());
         channel.needsCurrentBase(main.needsCurrentBase());
         break;
       }
@@ -415,7 +416,7 @@ final class Resyncs {
 
           @Override
           public boolean accepts(GrowingBase base) {
-            return !sender.isClosed() && replica.accepts(base);
+            return !sender.isClosed() && replica.options().accepts(base);
           }
 
           @Override

@@ -30,7 +30,7 @@ final class UncountedTools {
       Replica replica = attached.get(i);
       if (replica.isCopy()) {
         servers++;
-      } else if (replica.state() == Replica.State.ONLINE && replica.acknowledges()) {
+      } else if (replica.state() == Replica.State.ONLINE && replica.options().acknowledges()) {
         tools++;
       }
     }

@@ -66,7 +66,7 @@ final class UnloadedBases {
    * retained for that replica, it is released.
    */
   void announced(Replica replica, long offset) {
-    BasePart held = replica.partialBase();
+    BasePart held = replica.options().partialBase();
     endGrace(replica, held == null ? offset : held.base().offset());
     offsetsBeingSent.put(replica, offset);
   }

@@ -35,8 +35,8 @@ class ReplicasTest {
   private Replica sendsPsync(String host, int port, @Nullable ReplicationId id, long offset) {
     Replica replica =
         replicas.of(new Client(1, null, new ReplyWriter(pool, new DroppedReplies()), 0));
-    replica.announcedAddress(host);
-    replica.listeningPort(port);
+    replica.options().announcedAddress(host);
+    replica.options().listeningPort(port);
     replicas.reconnected(replica, id, offset, nowMillis);
     replica.follows(ID);
     replicas.attach(replica);

@@ -40,8 +40,8 @@ class StaleReplicaRulesTest {
   private Replica attach(long lagMillis) {
     Replica replica =
         replicas.of(new Client(1, null, new ReplyWriter(pool, new DroppedReplies()), 0));
-    replica.announcedAddress("10.0.0.7");
-    replica.listeningPort(6379 + lags.size());
+    replica.options().announcedAddress("10.0.0.7");
+    replica.options().listeningPort(6379 + lags.size());
     replica.enter(Replica.State.ONLINE);
     replicas.attach(replica);
     lags.put(replica, lagMillis);

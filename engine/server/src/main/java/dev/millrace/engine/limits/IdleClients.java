@@ -41,7 +41,7 @@ final class IdleClients implements Periodic {
         continue;
       }
       long quietMillis = connection.idleMillis(nowMillis);
-      if (client.repliesHeld() > 0 || connection.hasHeldReplies()) {
+      if (client.unsent().held() > 0 || connection.hasHeldReplies()) {
         // The client's reply is held until the AOF write completes, so the client does not count as
         // idle.
         client.interacted(nowMillis, null);

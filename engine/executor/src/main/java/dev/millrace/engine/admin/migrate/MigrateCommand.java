@@ -366,9 +366,9 @@ public final class MigrateCommand implements CommandGroup {
         .end(client -> {
           if (clients.demotions() != running.demotions()) {
             // A follower would replace the reply by a refusal, as if no key had been sent.
-            client.sawData(false);
+            client.unsent().sawData(false);
           } else if (!running.toDelete().isEmpty()) {
-            client.ranWrite();
+            client.unsent().ranWrite();
           }
           if (error == null) {
             client.reply().ok();

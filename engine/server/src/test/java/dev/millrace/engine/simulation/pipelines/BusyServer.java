@@ -98,7 +98,7 @@ final class BusyServer {
   }
 
   private void observeWait(Client client) {
-    addIf(client.repliesHeld() > 0, role == Role.LEADER ? Situation.COMMIT : Situation.FSYNC);
+    addIf(client.unsent().held() > 0, role == Role.LEADER ? Situation.COMMIT : Situation.FSYNC);
     addIf(client.runState() == RunState.UNREAD_REPLIES, Situation.UNREAD_REPLIES);
     if (client.blocker() instanceof KeyWait) {
       reached.add(role == Role.REPLICA ? Situation.BLOCKED_ON_REPLICA : Situation.BLOCKED_ON_KEYS);

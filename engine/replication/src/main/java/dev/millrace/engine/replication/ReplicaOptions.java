@@ -1,0 +1,187 @@
+package dev.millrace.engine.replication;
+
+import dev.millrace.aof.resync.BasePart;
+import dev.millrace.aof.transfer.GrowingBase;
+import java.util.EnumSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a replica has announced and asked for in its handshake, and what it can therefore be sent.
+ *
+ * <p>Owned by: executor thread.
+ */
+public final class ReplicaOptions {
+  /**
+   * What a replica asks the master to send. If the replica's REPLCONF options conflict, a later
+   * constant of this enum overrides an earlier one.
+   */
+  enum Request {
+    DATASET_AND_STREAM,
+    /** {@code REPLCONF sync-less}: the stream only. A full sync sends an empty RDB. */
+    STREAM_ONLY,
+    /** {@code REPLCONF rdb-only}: the RDB only, without the stream. */
+    DATASET_ONLY,
+    /**
+     * {@code REPLCONF rdb-channel}: the RDB for a replica that gets the stream on another
+     * connection.
+     */
+    DATASET_FOR_ANOTHER;
+
+    boolean hasStream() {
+      return this == DATASET_AND_STREAM || this == STREAM_ONLY;
+    }
+  }
+
+  /** Which part of the dataset to send. */
+  enum Part {
+    ALL,
+    FUNCTIONS,
+    NOTHING
+  }
+
+  private static final int PORT_MAX = 65_535;
+
+  private int listeningPort;
+  private String announcedAddress = "";
+  private boolean valkeyFormat;
+  private String nodeName = "";
+  private final Set<Capability> capabilities = EnumSet.noneOf(Capability.class);
+  private Request request = Request.DATASET_AND_STREAM;
+  private Part wantedPart = Part.ALL;
+  private @Nullable BasePart partialBase;
+  private boolean acknowledges = true;
+
+  /** The replica's announced client port, or 0. */
+  public int listeningPort() {
+    return listeningPort;
+  }
+
+  void listeningPort(int port) {
+    this.listeningPort = port;
+  }
+
+  void announcedAddress(String address) {
+    this.announcedAddress = Replica.printable(address);
+  }
+
+  /** The announced host; empty if there is none. */
+  String announcedAddress() {
+    return announcedAddress;
+  }
+
+  /** The replica's consensus node name; empty if it is not a consensus node. */
+  public String nodeName() {
+    return nodeName;
+  }
+
+  void nodeName(String name) {
+    this.nodeName = name;
+  }
+
+  boolean has(Capability capability) {
+    return capabilities.contains(capability);
+  }
+
+  /** Records a capability; unknown ones are ignored. */
+  void addCapability(String label) {
+    Capability capability = Capability.named(label);
+    if (capability != null) {
+      capabilities.add(capability);
+    }
+  }
+
+  Request request() {
+    return request;
+  }
+
+  /** Turns a REPLCONF option such as {@code rdb-only} on or off. */
+  void request(Request option, boolean isOn) {
+    if (isOn && option.compareTo(request) > 0) {
+      request = option;
+    } else if (!isOn && option == request) {
+      request = Request.DATASET_AND_STREAM;
+    }
+  }
+
+  /** Records the Valkey version that the replica announced. */
+  void valkeyVersion(String version) {
+    valkeyFormat = version.matches("(9|[1-9][0-9]+)\\..*");
+  }
+
+  /** Valkey announces its version only on its main connection. */
+  void takeVersionOf(ReplicaOptions main) {
+    valkeyFormat = main.valkeyFormat;
+  }
+
+  /** Whether the replica runs Valkey 9 or later, which has its own RDB format. */
+  boolean readsValkeyFormat() {
+    return valkeyFormat && !has(Capability.MILLRACE);
+  }
+
+  /**
+   * Whether the replica can resume an interrupted RDB transfer. An RDB converted to Valkey's format
+   * cannot be resumed.
+   */
+  boolean resumesBases() {
+    return has(Capability.RESUME_BASE) && !readsValkeyFormat();
+  }
+
+  /** Whether this base may be sent before its length is known. */
+  boolean accepts(GrowingBase base) {
+    // The stream follows an EOF marker only after an ACK.
+    if (!has(Capability.EOF) || !acknowledges) {
+      return false;
+    }
+    if (readsValkeyFormat()) {
+      return !base.hasExpiringFields();
+    }
+    // Without a trailer, a Millrace peer needs the length to resume and to plan its load.
+    return resumesBases() ? has(Capability.BASE_TRAILER) : !has(Capability.MILLRACE);
+  }
+
+  /**
+   * Whether this connection requested an RDB with all keys. In a dual-channel sync, this is true
+   * only for the main connection, although the second connection carries the RDB.
+   */
+  boolean wantsWholeDataset() {
+    return (request == Request.DATASET_AND_STREAM || request == Request.DATASET_ONLY)
+        && wantedPart == Part.ALL;
+  }
+
+  /** The partial snapshot that the replica kept from an interrupted full sync, or null. */
+  @Nullable BasePart partialBase() {
+    return partialBase;
+  }
+
+  void partialBase(BasePart part) {
+    this.partialBase = part;
+  }
+
+  /** The part of the dataset requested by an RDB-only connection. */
+  Part wantedPart() {
+    return wantedPart;
+  }
+
+  void wantedPart(Part value) {
+    this.wantedPart = value;
+  }
+
+  /** Whether the replica sends REPLCONF ACK. False if it connected with legacy SYNC. */
+  public boolean acknowledges() {
+    return acknowledges;
+  }
+
+  void neverAcknowledges() {
+    this.acknowledges = false;
+  }
+
+  /** Whether its dataset lacks writes on purpose, by a delay or {@code repl-sync-less}. */
+  boolean lacksData() {
+    return has(Capability.DELAYED) || request == Request.STREAM_ONLY;
+  }
+
+  boolean hasPort() {
+    return listeningPort > 0 && listeningPort <= PORT_MAX;
+  }
+}
