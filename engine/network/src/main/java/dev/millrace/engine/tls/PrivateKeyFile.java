@@ -24,6 +24,7 @@ import org.bouncycastle.openssl.jcajce.JcePEMDecryptorProviderBuilder;
 import org.bouncycastle.pkcs.PKCS8EncryptedPrivateKeyInfo;
 import org.bouncycastle.pkcs.PKCSException;
 import org.bouncycastle.pkcs.jcajce.JcePKCSPBEInputDecryptorProviderBuilder;
+import org.bouncycastle.util.Strings;
 import org.bouncycastle.util.io.pem.PemObject;
 import org.bouncycastle.util.io.pem.PemWriter;
 
@@ -91,8 +92,17 @@ final class PrivateKeyFile {
           throw new ConfigException(
               file + " needs over 64 MB to be decrypted: convert it with openssl pkey -aes256");
         }
+        // For this scheme OpenSSL takes the password's UTF-8, and the library one byte of each
+        // char.
+        boolean takesBytes =
+            pkcs8
+                .getEncryptionAlgorithm()
+                .getAlgorithm()
+                .equals(PKCSObjectIdentifiers.pbeWithMD5AndDES_CBC);
+        char[] chars =
+            takesBytes ? Strings.asCharArray(Strings.toUTF8ByteArray(password)) : password;
         return pkcs8.decryptPrivateKeyInfo(
-            new JcePKCSPBEInputDecryptorProviderBuilder().setProvider(ciphers).build(password));
+            new JcePKCSPBEInputDecryptorProviderBuilder().setProvider(ciphers).build(chars));
       }
       return ((PEMEncryptedKeyPair) encrypted)
           .decryptKeyPair(new JcePEMDecryptorProviderBuilder().setProvider(ciphers).build(password))

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests private key formats written by {@code openssl}. The keys in the test resources are
@@ -48,6 +49,14 @@ class PrivateKeyFileTest {
   void shouldReadTheSameKeyInEveryForm(String plain, String other) throws Exception {
     assertThat(secret(PrivateKeyFile.read(key(other), PASSWORD)))
         .isEqualTo(secret(PrivateKeyFile.read(key(plain), "")));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"ec-pkcs8-md5-des-accented", "ec-pkcs8-scrypt-accented", "ec-sec1-accented"})
+  void shouldAcceptAPassphraseThatIsNotAscii(String name) throws Exception {
+    assertThat(secret(PrivateKeyFile.read(key(name), "s\u00e9cr\u20act")))
+        .isEqualTo(secret(PrivateKeyFile.read(key("ec"), "")));
   }
 
   private static BigInteger secret(PrivateKey key) {
