@@ -62,7 +62,7 @@ final class CatchUp extends ReplicaComparison {
   /** The unit of what the replica misses, and the options that apply only to it. */
   private enum Missed {
     MEGABYTES(
-        "--megabytes --warmup-megabytes --rest-seconds --calm-seconds --calm-rate --tls --stock-replica --rare-rewrites"),
+        "--megabytes --warmup-megabytes --rest-seconds --calm-seconds --calm-rate --tls --stock-replica --rare-rewrites --restart"),
     WRITES("--writes --keys --stock-master"),
     SECONDS(
         "--seconds --gigabytes --rate --undisturbed-seconds --fast-forward --level-seconds --replica-idle --replica-cpus");
@@ -101,6 +101,11 @@ final class CatchUp extends ReplicaComparison {
       split = ",",
       description = "Those in which the first peer also runs with auto-aof-rewrite-min-size 1gb.")
   private List<PeakLoad> rareRewriteLoads = List.of();
+
+  @Option(
+      names = "--restart",
+      description = "The replica is shut down, so a peer needs a full sync.")
+  private boolean restarts;
 
   @Mixin private CalmLoad calm = new CalmLoad();
 
@@ -177,6 +182,9 @@ final class CatchUp extends ReplicaComparison {
 
   private void readLoads() {
     loads = chosen(PeakLoad.class, loads);
+    require(
+        !restarts || (tlsLoads.isEmpty() && volumePrefix().isEmpty()),
+        "--restart excludes --tls and --volume-size");
     require(loads.containsAll(tlsLoads), "--tls names a load that is not in --only");
     require(
         loads.containsAll(stockReplicaLoads) && loads.containsAll(rareRewriteLoads),
@@ -187,7 +195,7 @@ final class CatchUp extends ReplicaComparison {
     for (PeakLoad load : loads) {
       // A peer's backlog would count against maxmemory.
       require(
-          load.isApplication() && load.directives.isEmpty(),
+          load.isApplication() && (restarts || load.directives.isEmpty()),
           "--only: " + load + " is only for sustained");
     }
   }
@@ -263,11 +271,33 @@ final class CatchUp extends ReplicaComparison {
         calm.run(writer, lineup.runsPeer(contender) ? calm.peerSeconds() : calm.seconds());
         write(writer, client, warmUpMegabytes);
         master.awaitCaughtUp(replica);
+        if (restarts) {
+          return restart(master, empty, writer);
+        }
         Outage outage = new Outage(master, replica, Outage.Link.CLOSED);
         write(writer, client, megabytes);
         Time.sleep(restSeconds);
         return outage.endByPartialResync(POLL_MILLIS);
       }
+    }
+  }
+
+  /** The time includes the replica's start. */
+  private Figures restart(RunningServer master, MeasuredServer server, Load writer)
+      throws IOException, InterruptedException {
+    PlainClient client = master.client();
+    long fullSyncs = client.info("stats", "sync_full");
+    server.stop();
+    write(writer, client, megabytes);
+    Time.sleep(restSeconds);
+    long start = System.nanoTime();
+    try (Replica replica = new Replica(server.startAsReplicaOf(master.plainPort()))) {
+      master.awaitCaughtUp(replica);
+      double seconds = (System.nanoTime() - start) / 1e9;
+      return new Figures()
+          .put(Outage.SECONDS, seconds, 2)
+          .put(Outage.RATE, megabytes / seconds, 1)
+          .put("full syncs", (double) (client.info("stats", "sync_full") - fullSyncs), 0);
     }
   }
 
@@ -281,7 +311,7 @@ final class CatchUp extends ReplicaComparison {
   private List<String> settings(Contender contender) {
     List<String> all = new ArrayList<>(List.of("--appendonly", "yes", "--repl-timeout", "3600"));
     if (lineup.runsPeer(contender)) {
-      all.addAll(wholeOutageInMemory(2L * megabytes + "mb"));
+      all.addAll(restarts ? List.of() : wholeOutageInMemory(2L * megabytes + "mb"));
     } else if (megabytes > RETAINED_MEGABYTES) {
       all.addAll(List.of("--aof-retention-size", 2L * megabytes + "mb"));
     }
@@ -385,10 +415,11 @@ final class CatchUp extends ReplicaComparison {
         switch (missed) {
           case MEGABYTES ->
               format(
-                  "A new replica applies %s%,d MB at full speed, misses %,d MB, and returns",
+                  "A new replica applies %s%,d MB at full speed, misses %,d MB, and %s",
                   calm.seconds() > 0 ? calm.describe() + ", then " : "",
                   warmUpMegabytes,
-                  megabytes);
+                  megabytes,
+                  restarts ? "starts again" : "returns");
           case WRITES ->
               format(
                   "A replica%s misses %,d writes on %,d keys, and returns",

@@ -5,6 +5,7 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
@@ -88,6 +89,19 @@ public final class MeasuredServer extends ServerProcess {
     return new MeasuredServer(contender, List.of(), directives, port(), directory);
   }
 
+  /** Shuts the server down, and keeps its directory. */
+  public void stop() {
+    process().destroy();
+    awaitExit();
+  }
+
+  /** Starts a stopped server again. From then on, the caller must use the returned instance. */
+  public MeasuredServer startAsReplicaOf(int masterPort) throws IOException, InterruptedException {
+    List<String> all = new ArrayList<>(directives);
+    all.addAll(List.of("--replicaof", "127.0.0.1", Integer.toString(masterPort)));
+    return new MeasuredServer(contender, List.of(), all, port(), directory);
+  }
+
   /** Sends SIGKILL, which also avoids the snapshot that a shutdown may write. */
   public void kill() {
     super.close();
@@ -112,8 +126,7 @@ public final class MeasuredServer extends ServerProcess {
   /** Stops the server and deletes its directory. */
   @Override
   public void close() {
-    process().destroy();
-    awaitExit();
+    stop();
     // After killAndStart, the restarted instance shares this directory and may have deleted it
     // already.
     if (Files.exists(directory)) {

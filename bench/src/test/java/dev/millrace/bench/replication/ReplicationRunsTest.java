@@ -116,6 +116,14 @@ class ReplicationRunsTest {
     runWithFirst(smallBacklog, SHORT_CATCH_UP).failure("Small needed a full sync");
   }
 
+  @Test
+  void aRestartedReplicaShouldResumeOnlyOnMillrace() {
+    assertThat(rowsOfFirstTable(report(SHORT_CATCH_UP + " --restart")))
+        .map(row -> number(row, "full syncs"))
+        .containsExactly(0.0, 1.0);
+  }
+
+  @Test
   void shouldCompareAReplicaWithItsMasterOnEveryWorkload() {
     String report = report("race --contenders millrace --keys 1000 --writes 2000 --rounds 1");
 
