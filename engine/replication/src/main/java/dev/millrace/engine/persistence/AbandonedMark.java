@@ -71,6 +71,11 @@ public final class AbandonedMark {
     return lifeCycle.isForRestart() ? !lifeCycle.isAppendonlyOn() : hasHadAof;
   }
 
+  /** Whether the server has left the persistent AOF, so that it no longer grows. Any thread. */
+  boolean isLeft() {
+    return hasHadAof && !lifeCycle.isForRestart();
+  }
+
   /** Whether the AOF in a directory is marked. */
   public static boolean isIn(Path directory) {
     return Files.exists(path(directory));

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -33,7 +34,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Owned by: the owner of {@link ForeignDumps}.
  */
-public record DumpNote(PersistenceSettings settings, LogDirectories directories) {
+public record DumpNote(
+    PersistenceSettings settings, LogDirectories directories, BooleanSupplier isAofLeft) {
   private static final Logger LOG = LoggerFactory.getLogger(DumpNote.class);
   private static final Pattern LINE = Pattern.compile("(\\S+) (\\S+) (\\d{1,18}) (.+)");
 
@@ -107,7 +109,7 @@ public record DumpNote(PersistenceSettings settings, LogDirectories directories)
   /** An AOF stays in use after CONFIG SET appendonly no, so the directive does not tell. */
   private boolean isKept() {
     Path log = settings.logDirectory();
-    return directories.isLocked(log) && Files.isDirectory(log);
+    return directories.isLocked(log) && !isAofLeft.getAsBoolean() && Files.isDirectory(log);
   }
 
   private static void delete(Path file) {

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,10 +54,14 @@ public final class ForeignDumps {
   /** Where {@link #latest} belongs. CONFIG SET can point the next save at another file. */
   private @Nullable Path latestFile;
 
-  ForeignDumps(Environment environment, Config config, LogDirectories directories) {
+  ForeignDumps(
+      Environment environment,
+      Config config,
+      LogDirectories directories,
+      BooleanSupplier isAofLeft) {
     this.environment = environment;
     this.config = config;
-    this.note = new DumpNote(config.persistence, directories);
+    this.note = new DumpNote(config.persistence, directories, isAofLeft);
   }
 
   /** Records that the start loads the file, or finds that there is none. */

@@ -90,7 +90,7 @@ public final class Storage implements StorageAtShutdown {
     DatasetPosition position = store.position();
     CurrentAof aof = store.log();
 
-    dumps = new ForeignDumps(environment, config, directories);
+    dumps = new ForeignDumps(environment, config, directories, () -> abandonedMark().isLeft());
     RdbHeaders headers =
         new RdbHeaders(
             dataset.clock,

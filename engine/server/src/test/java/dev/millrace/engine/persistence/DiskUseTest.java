@@ -63,6 +63,25 @@ class DiskUseTest {
 
   @Test
   @Simulated
+  void aDumpOfAnotherHistoryShouldWinOverAnAofThatWasLeftBeforeIt() {
+    SimulatedServer master = withoutPersistence();
+    SimulatedServer server = SimulatedServer.start();
+    server.client().text("SET", "old", "1");
+    server.client().text("CONFIG", "SET", "appendonly", "no", "save", "");
+    server.follow(master);
+    replicate(master, server, "new");
+    server.client().text("REPLICAOF", "NO", "ONE");
+    SimulatedServer.sleepMillis(2000);
+    server.client().text("SAVE");
+
+    server.kill();
+    server.restart();
+
+    assertThat(server.digest()).isEqualTo(master.digest());
+  }
+
+  @Test
+  @Simulated
   void turningPersistenceOffShouldStopTheWritesToTheAof() {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica = withoutPersistence();

@@ -28,7 +28,9 @@ final class StorageParts {
     Environment system = Environment.SYSTEM;
     position = new DatasetPosition(system, store.stream, condition);
     position.history(StreamOnDisk.HISTORY);
-    dumps = new ForeignDumps(system, store.config, new LogDirectories(system, store.config));
+    dumps =
+        new ForeignDumps(
+            system, store.config, new LogDirectories(system, store.config), () -> false);
     headers = new RdbHeaders(dataset.clock, dataset.keyspace, position, dumps, () -> true);
     snapshots =
         new Snapshots(
