@@ -7,7 +7,9 @@ import java.io.StringWriter;
 import java.math.BigInteger;
 import java.nio.file.Path;
 import java.security.PrivateKey;
-import java.util.List;
+import java.util.Set;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.bouncycastle.asn1.edec.EdECObjectIdentifiers;
 import org.bouncycastle.asn1.misc.MiscObjectIdentifiers;
 import org.bouncycastle.asn1.misc.ScryptParams;
 import org.bouncycastle.asn1.pkcs.KeyDerivationFunc;
@@ -15,6 +17,7 @@ import org.bouncycastle.asn1.pkcs.PBES2Parameters;
 import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
+import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
 import org.bouncycastle.jce.provider.BouncyCastleProvider;
 import org.bouncycastle.openssl.PEMEncryptedKeyPair;
 import org.bouncycastle.openssl.PEMKeyPair;
@@ -33,7 +36,13 @@ import org.bouncycastle.util.io.pem.PemWriter;
  * formats, each with or without a password.
  */
 final class PrivateKeyFile {
-  private static final List<String> ALGORITHMS = List.of("RSA", "EC", "EdDSA", "RSASSA-PSS");
+  private static final Set<ASN1ObjectIdentifier> ALGORITHMS =
+      Set.of(
+          PKCSObjectIdentifiers.rsaEncryption,
+          PKCSObjectIdentifiers.id_RSASSA_PSS,
+          X9ObjectIdentifiers.id_ecPublicKey,
+          EdECObjectIdentifiers.id_Ed25519,
+          EdECObjectIdentifiers.id_Ed448);
 
   /** The server's heap is small, and the server exits when it is full. */
   private static final BigInteger SCRYPT_BYTES_MAX = BigInteger.valueOf(64 << 20);
@@ -50,7 +59,8 @@ final class PrivateKeyFile {
         PemFile.read(file).stream()
             .filter(each -> each.getType().endsWith("PRIVATE KEY"))
             .findFirst()
-            .orElseThrow(() -> new ConfigException(file + " contains no private key"));
+            .orElseThrow(
+                () -> new ConfigException(file + " contains no private key in PEM format"));
     try {
       Object parsed = parse(block);
       PrivateKeyInfo info =
@@ -59,11 +69,13 @@ final class PrivateKeyFile {
             case PEMKeyPair legacy -> legacy.getPrivateKeyInfo();
             default -> decrypt(file, parsed, password.toCharArray());
           };
-      PrivateKey key = new JcaPEMKeyConverter().getPrivateKey(info);
-      if (!ALGORITHMS.contains(key.getAlgorithm())) {
-        throw new IOException("the key algorithm is not one of " + ALGORITHMS);
+      if (!ALGORITHMS.contains(info.getPrivateKeyAlgorithm().getAlgorithm())) {
+        throw new IOException("the key algorithm is not RSA, EC or EdDSA");
       }
-      return key;
+      // By default it asks for ECDSA, which only the provider of an embedding application may have.
+      return new JcaPEMKeyConverter()
+          .setAlgorithmMapping(X9ObjectIdentifiers.id_ecPublicKey, "EC")
+          .getPrivateKey(info);
     } catch (IOException | RuntimeException e) {
       throw new ConfigException(file + " contains no usable private key: " + e.getMessage());
     }

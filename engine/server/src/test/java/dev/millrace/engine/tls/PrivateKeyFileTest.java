@@ -10,9 +10,11 @@ import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.PrivateKey;
+import java.security.Security;
 import java.security.interfaces.ECPrivateKey;
 import java.security.interfaces.RSAPrivateKey;
 import java.util.Objects;
+import org.bouncycastle.jce.provider.BouncyCastleProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,6 +59,16 @@ class PrivateKeyFileTest {
   void shouldAcceptAPassphraseThatIsNotAscii(String name) throws Exception {
     assertThat(secret(PrivateKeyFile.read(key(name), "s\u00e9cr\u20act")))
         .isEqualTo(secret(PrivateKeyFile.read(key("ec"), "")));
+  }
+
+  @Test
+  void shouldReadTheSameEcKeyInAnApplicationThatHasRegisteredBouncyCastle() throws Exception {
+    Security.addProvider(new BouncyCastleProvider());
+    try {
+      assertThat(PrivateKeyFile.read(key("ec"), "").getAlgorithm()).isEqualTo("EC");
+    } finally {
+      Security.removeProvider(BouncyCastleProvider.PROVIDER_NAME);
+    }
   }
 
   private static BigInteger secret(PrivateKey key) {
