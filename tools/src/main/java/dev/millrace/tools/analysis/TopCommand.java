@@ -187,7 +187,7 @@ public final class TopCommand implements Callable<Integer> {
                 .map(row ->
                     object(
                         "key",
-                        row.key().name(),
+                        row.key().name().toString(),
                         "db",
                         database(row),
                         "min",
