@@ -117,12 +117,7 @@ public final class Member implements CommitOffset.Source {
   }
 
   public State state() {
-    return switch (role) {
-      case Standby.SEARCHING -> State.SEARCHING;
-      case Standby.FOLLOWING -> State.FOLLOWING;
-      case Standby.STANDING -> State.STANDING;
-      case Leadership _ -> State.LEADING;
-    };
+    return role.state();
   }
 
   /** Performs every state transition and logs its reason. */

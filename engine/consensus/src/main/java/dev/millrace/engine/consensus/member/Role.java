@@ -8,4 +8,13 @@ sealed interface Role permits Role.Standby, Leadership {
     FOLLOWING,
     STANDING
   }
+
+  default Member.State state() {
+    return switch (this) {
+      case Standby.SEARCHING -> Member.State.SEARCHING;
+      case Standby.FOLLOWING -> Member.State.FOLLOWING;
+      case Standby.STANDING -> Member.State.STANDING;
+      case Leadership _ -> Member.State.LEADING;
+    };
+  }
 }
