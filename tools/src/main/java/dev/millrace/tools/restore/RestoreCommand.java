@@ -13,7 +13,6 @@ import dev.millrace.tools.resp.Login;
 import dev.millrace.tools.store.DirectoryOwner;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -185,7 +184,7 @@ public final class RestoreCommand implements Callable<Integer> {
     try (Stream<Path> entries = Files.isDirectory(root) ? Files.list(root) : Stream.empty()) {
       if (entries.anyMatch(
           file -> !String.valueOf(file.getFileName()).startsWith(DirectoryLocation.UNFINISHED))) {
-        throw new FileAlreadyExistsException(root + " is not empty");
+        throw new IOException(root + " is not empty");
       }
     }
   }
