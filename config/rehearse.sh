@@ -174,7 +174,7 @@ succeeds() {
     exec 3<>"/dev/tcp/127.0.0.1/$1" || return 1
     printf '%s\r\n' "$2" >&3
     read -r -t "$patience_seconds" reply <&3 || return 1
-    case $reply in '-ERR unknown'* | '-ERR invalid'*) return 1 ;; -*) sleep 0.2 ;; *) return 0 ;; esac
+    case $reply in '-ERR unknown'* | '-ERR invalid'* | -NOAUTH*) return 1 ;; -*) sleep 0.2 ;; *) return 0 ;; esac
   done
   return 1
 }
