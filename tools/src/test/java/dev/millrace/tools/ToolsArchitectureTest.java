@@ -37,6 +37,8 @@ class ToolsArchitectureTest {
               "com.sun.net.httpserver",
               "software.amazon.awssdk..",
               "org.HdrHistogram",
+              "com.google.gson..",
+              "io.prometheus.metrics.model.snapshots",
               "org.apache.datasketches.frequencies",
               "org.jspecify.annotations");
 
