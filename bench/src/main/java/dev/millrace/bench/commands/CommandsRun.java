@@ -60,10 +60,10 @@ public final class CommandsRun extends ComparisonCommand {
             .filter(each -> only.matcher(each.title()).find())
             .toList();
     tools = Catalog.tools().stream().filter(only.asPredicate()).toList();
-    require(tools.isEmpty() || !lineup.peers().isEmpty(), "the tools' baselines need a peer");
     require(!selected.isEmpty() || !tools.isEmpty(), "--only: no row contains '" + only + "'");
     require(rounds >= 1, "--rounds must be at least 1");
     require(!lineup.ratedTitles().isEmpty(), "a comparison needs at least two servers");
+    require(tools.isEmpty() || !lineup.peers().isEmpty(), "the tools' baselines need a peer");
     results = new Results(lineup.titles());
   }
 
