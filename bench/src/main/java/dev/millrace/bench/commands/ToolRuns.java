@@ -55,7 +55,7 @@ final class ToolRuns {
     String unwarmed = "--warm-up no --aof-retention-size " + (3 * megabytes + 1024) + "mb";
     Contender millrace = ours.with(Contender.words(unwarmed));
     RunningServer source = start("SERVER", millrace);
-    RunningServer stock = start("PEER", peer);
+    RunningServer stock = start("PEER", peer.with(List.of("--repl-diskless-sync-delay", "0")));
     targets.addAll(List.of(start("EMPTY", millrace), start("EMPTY_PEER", peer)));
     variables.put("DIR", source.process().directory().toString());
     variables.put("PEER_DIR", stock.process().directory().toString());
