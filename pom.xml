@@ -42,9 +42,6 @@
     <millrace.tier>quick</millrace.tier>
     <millrace.quick.tags>!long &amp; (quick | !(server | slow))</millrace.quick.tags>
     <millrace.tags>${millrace.quick.tags}</millrace.tags>
-    <!-- A link to the JDK 25, made by config/link-jdk. -->
-    <millrace.jdk>${maven.multiModuleProjectDirectory}/target/jdk</millrace.jdk>
-    <millrace.compiler.fork>true</millrace.compiler.fork>
     <!-- Test JVMs per module, in the quick tier and for the slow tier's servers. Maven builds three modules at once (.mvn/maven.config). -->
     <millrace.quick.forks>1</millrace.quick.forks>
     <millrace.test.forks>2</millrace.test.forks>
@@ -438,24 +435,34 @@
         </executions>
       </plugin>
       <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>3.8.0</version>
+        <inherited>false</inherited>
+        <executions>
+          <execution>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <requireJavaVersion>
+                  <version>[25,26)</version>
+                  <message>Millrace needs JDK 25, and Maven runs on ${java.version}. Set JAVA_HOME to a JDK 25.</message>
+                </requireJavaVersion>
+                <requireMavenVersion>
+                  <version>3.10</version>
+                  <message>Millrace needs Maven 3.10 or later, and this is ${maven.version}. Install it: https://maven.apache.org/install.html</message>
+                </requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
-          <execution>
-            <id>jdk</id>
-            <phase>validate</phase>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <configuration>
-              <executable>bash</executable>
-              <arguments>
-                <argument>${maven.multiModuleProjectDirectory}/config/link-jdk</argument>
-                <argument>${millrace.jdk}</argument>
-                <argument>${java.home}</argument>
-              </arguments>
-            </configuration>
-          </execution>
           <execution>
             <!-- Installs the programs that tests compare with: once, before any other module is built, and only if those tests will run. -->
             <id>test-programs</id>
@@ -498,7 +505,6 @@
           <artifactId>maven-javadoc-plugin</artifactId>
           <version>3.12.0</version>
           <configuration>
-            <javadocExecutable>${millrace.jdk}/bin/javadoc</javadocExecutable>
             <doclint>none</doclint>
             <quiet>true</quiet>
           </configuration>
@@ -545,22 +551,8 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.16.0</version>
           <configuration>
-            <fork>${millrace.compiler.fork}</fork>
-            <executable>${millrace.jdk}/bin/javac</executable>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
-            <compilerArgs>
-              <!-- For a javac process that compiles one module, the optimising JIT compiler costs more time than it saves. -->
-              <arg>-J-XX:TieredStopAtLevel=1</arg>
-              <arg>-J-XX:+UseSerialGC</arg>
-              <!-- As in .mvn/jvm.config: fewer page faults, and no full collections while classes load. -->
-              <arg>-J-XX:+UseTransparentHugePages</arg>
-              <arg>-J-Xlog:pagesize=off</arg>
-              <arg>-J-Xms600m</arg>
-              <arg>-J-Xmn300m</arg>
-              <arg>-J-XX:MetaspaceSize=300m</arg>
-              <arg>-J-XX:ReservedCodeCacheSize=200m</arg>
-            </compilerArgs>
           </configuration>
         </plugin>
         <plugin>
@@ -568,7 +560,6 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <jvm>${millrace.jdk}/bin/java</jvm>
             <argLine>${millrace.test.jvm}</argLine>
             <systemPropertyVariables>
               <millrace.build.directory>${millrace.build.directory}</millrace.build.directory>
@@ -613,7 +604,7 @@
           </configuration>
           <dependencies>
             <dependency>
-              <!-- The plugin's default Checkstyle cannot parse current Java syntax; version 12 is the last that runs on JDK 17. -->
+              <!-- The plugin's default Checkstyle cannot parse current Java syntax. -->
               <groupId>com.puppycrawl.tools</groupId>
               <artifactId>checkstyle</artifactId>
               <version>12.3.1</version>
@@ -644,7 +635,6 @@
             </dependency>
           </dependencies>
           <configuration>
-            <jvm>${millrace.jdk}/bin/java</jvm>
             <parseSurefireConfig>false</parseSurefireConfig>
             <!-- PIT counts a heap that is 90 % full as a detection. The serial collector lets garbage fill it. -->
             <argLine>${millrace.test.jvm} -XX:-UseSerialGC -XX:+UseG1GC -Xmx4g -Dmillrace.build.directory=${millrace.build.directory} -Dmillrace.defaultSeeds=${millrace.defaultSeeds}</argLine>
@@ -792,19 +782,6 @@
       </build>
     </profile>
     <profile>
-      <!-- If Maven runs on JDK 25, javac runs in-process and is warm after the first module (.mvn/jvm.config). -->
-      <id>maven-on-25</id>
-      <activation>
-        <jdk>25</jdk>
-        <file>
-          <exists>${java.home}/bin/javac</exists>
-        </file>
-      </activation>
-      <properties>
-        <millrace.compiler.fork>false</millrace.compiler.fork>
-      </properties>
-    </profile>
-    <profile>
       <!-- Checkstyle, the format check, Error Prone and NullAway. -->
       <id>checked</id>
       <properties>
@@ -815,13 +792,27 @@
         <module>tools/lint</module>
       </modules>
       <build>
+        <plugins>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <phase>compile</phase>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
         <pluginManagement>
           <plugins>
             <plugin>
               <groupId>org.apache.maven.plugins</groupId>
               <artifactId>maven-compiler-plugin</artifactId>
               <configuration>
-                <compilerArgs combine.children="append">
+                <compilerArgs>
                   <arg>-Xlint:all,-processing,-serial,-restricted,-path,-exports,-requires-automatic,-classfile</arg>
                   <arg>-Werror</arg>
                   <arg>-XDcompilePolicy=simple</arg>
@@ -848,17 +839,6 @@
                       UnnecessaryLambda                  a lambda in a field is allocated once, not for each call
                   -->
                   <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.millrace -XepOpt:NullAway:AssertsEnabled=true -XepExcludedPaths:.*/generated-.*sources/.* -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -Xep:EqualsGetClass:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:EffectivelyPrivate:OFF -Xep:StaticAssignmentOfThrowable:OFF -Xep:UnusedVariable:ERROR -Xep:MissingOverride:ERROR -Xep:OperatorPrecedence:OFF -Xep:ArrayRecordComponent:OFF -Xep:RefactorSwitch:OFF -Xep:MissingImplementsComparable:OFF -Xep:StringConcatToTextBlock:OFF -Xep:FloatingPointLiteralPrecision:OFF -Xep:NonApiType:OFF -Xep:UnnecessaryLambda:OFF -Xep:LoopOverCharArray:OFF -Xep:ClassCanBeStatic:OFF -Xep:LockNotBeforeTry:OFF</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
-                  <arg>-J--sun-misc-unsafe-memory-access=allow</arg>
                 </compilerArgs>
                 <annotationProcessorPaths>
                   <path>

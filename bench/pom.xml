@@ -98,22 +98,7 @@
               <version>${jmh.version}</version>
             </path>
           </annotationProcessorPaths>
-          <excludes>**/JmhLauncher.java</excludes>
         </configuration>
-        <executions>
-          <execution>
-            <id>launcher</id>
-            <goals>
-              <goal>compile</goal>
-            </goals>
-            <configuration>
-              <release>17</release>
-              <proc>none</proc>
-              <includes>**/JmhLauncher.java</includes>
-              <excludes combine.self="override"/>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <!-- The jar's manifest puts lib/ on the class path. -->

@@ -1,4 +1,4 @@
-# Installs a missing JDK 25 or Maven with a package manager that is present, or says how to. Sourced after jdk.sh.
+# Installs a missing JDK 25 with a package manager that is present, or says how to. Sourced after jdk.sh.
 # shellcheck disable=SC2154
 
 has() { command -v "$1" >/dev/null; }
@@ -37,14 +37,14 @@ install_by() {
   return 1
 }
 
-# from_conda DIRECTORY PACKAGE [OPTION …]
+# from_conda DIRECTORY PACKAGE
 from_conda() (
   may_install && conda=$(conda_program) && mkdir -p "$tool_cache" 2>/dev/null || exit 1
   # A part of a JDK would be taken for a whole one.
   prefix=$tool_cache/$1
   rm -rf "$prefix"
   trap 'rm -rf "$prefix"' EXIT
-  install_by "$2 from conda-forge into $prefix" "$conda" "${conda_options[@]}" -p "$prefix" "${@:2}" && trap - EXIT
+  install_by "$2 from conda-forge into $prefix" "$conda" "${conda_options[@]}" -p "$prefix" "$2" && trap - EXIT
 )
 
 # from_apt NAME …: installs the first that is offered.
@@ -83,28 +83,15 @@ explain_missing_jdk() {
 }
 
 explain_missing_maven() {
-  local step
-  say "millrace: this checkout is not built yet, and building needs Maven 3.8 or later."
-  for step in 'apt-get install' 'dnf install' 'zypper install' 'pacman -S' 'apk add'; do
-    if has "${step% *}"; then
-      say "          Run \`sudo $step maven\`, and then this command again."
-      return
-    fi
-  done
+  say "millrace: this checkout is not built yet, and building needs Maven 3.10 or later."
   say "          Install it (https://maven.apache.org/install.html) and run this command again."
 }
 
-# provide_build_tools [HOME]: sets $jdk as find_jdk does and puts mvn on the PATH, or exits.
+# provide_build_tools [HOME]: sets $jdk as find_jdk does, or exits if that or Maven is missing. The build checks Maven's version.
 provide_build_tools() {
-  local maven=$tool_cache/maven/bin complete=true
+  local complete=true
   find_jdk "${1:-}" javac || from_conda jdk-25 openjdk=25 || from_apt "${jdk_packages[@]}" || true
   find_jdk "${1:-}" javac || { explain_missing_jdk && complete=false; }
-  # apt comes first here, because its mvn is also on the user's PATH.
-  has mvn || [ -x "$maven/mvn" ] || from_apt maven || from_conda maven 'maven=3' --no-deps || true
-  if ! has mvn && [ -x "$maven/mvn" ]; then
-    PATH=$PATH:$maven
-    ! $complete || say "millrace: to run mvn yourself: export JAVA_HOME='$jdk' PATH=\"\$PATH:$maven\""
-  fi
   has mvn || { explain_missing_maven && complete=false; }
   $complete || exit 1
 }

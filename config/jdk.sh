@@ -1,4 +1,4 @@
-# Finds a JDK 25. Sourced by ./millrace, by Maven's build and by the other scripts.
+# Finds a JDK 25. Sourced by ./millrace and by the other scripts.
 
 say() { printf '%s\n' "$*" >&2; }
 

@@ -13,12 +13,11 @@
 
   <artifactId>millrace-lint</artifactId>
   <packaging>pom</packaging>
-  <name>Millrace: Checkstyle and the format of all modules</name>
+  <name>Millrace: Checkstyle for all modules</name>
 
   <properties>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <spotless.check.skip>false</spotless.check.skip>
   </properties>
 
   <dependencies>
@@ -45,35 +44,6 @@
                 <sourceDirectory>${maven.multiModuleProjectDirectory}</sourceDirectory>
               </sourceDirectories>
               <includes>*/src/*/java/**/*.java,*/*/src/*/java/**/*.java,*/src/**/*.properties,*/*/src/**/*.properties</includes>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- The formatter needs Maven itself on JDK 25, so a second Maven runs it. -->
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>format</id>
-            <phase>compile</phase>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <configuration>
-              <executable>bash</executable>
-              <arguments>
-                <argument>${maven.multiModuleProjectDirectory}/config/format</argument>
-                <argument>check</argument>
-                <argument>-T1</argument>
-                <argument>-Dmaven.repo.local=${settings.localRepository}</argument>
-              </arguments>
-              <environmentVariables>
-                <OUTER_MAVEN>${maven.home}/bin/mvn</OUTER_MAVEN>
-                <OUTER_MODE>offline=${session.offline}</OUTER_MODE>
-                <OUTER_SETTINGS>${session.request.userSettingsFile.path}</OUTER_SETTINGS>
-              </environmentVariables>
-              <skip>${spotless.check.skip}</skip>
             </configuration>
           </execution>
         </executions>

@@ -53,7 +53,7 @@ class LauncherTest {
     environment.put("JAVA_HOME", JDK);
     environment.remove("HOME");
 
-    assertThat(run("server")).contains("is not built yet, and building needs Maven 3.8 or later");
+    assertThat(run("server")).contains("is not built yet, and building needs Maven 3.10 or later");
   }
 
   @Test
