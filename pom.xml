@@ -54,31 +54,32 @@
     <bouncycastle.version>1.87</bouncycastle.version>
     <gson.version>2.15.0</gson.version>
     <commons-io.version>2.22.0</commons-io.version>
-    <zstd-jni.version>1.6.0-2</zstd-jni.version>
-    <datasketches.version>9.0.0</datasketches.version>
-    <re2j.version>1.8</re2j.version>
+    <zstd-jni.version>1.6.0-3</zstd-jni.version>
+    <datasketches.version>9.1.0</datasketches.version>
+    <re2j.version>1.9</re2j.version>
     <luajava.version>4.0.2</luajava.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <ratis.version>3.3.0</ratis.version>
-    <aws-sdk.version>2.59.7</aws-sdk.version>
+    <ratis.version>3.3.1</ratis.version>
+    <ratis-metrics.version>3.3.0</ratis-metrics.version>
+    <aws-sdk.version>2.61.10</aws-sdk.version>
     <logback.version>1.6.10</logback.version>
     <picocli.version>4.7.7</picocli.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jmh.version>1.37</jmh.version>
-    <jspecify.version>1.0.0</jspecify.version>
+    <jspecify.version>1.0.1</jspecify.version>
 
-    <junit.version>5.14.4</junit.version>
-    <junit-platform.version>1.14.4</junit-platform.version>
+    <junit.version>5.14.5</junit.version>
+    <junit-platform.version>1.14.5</junit-platform.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <archunit.version>1.5.0</archunit.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <archunit.version>1.5.1</archunit.version>
     <jcstress.version>0.16</jcstress.version>
     <jedis.version>8.0.2</jedis.version>
-    <lettuce.version>7.7.0.RELEASE</lettuce.version>
-    <redisson.version>4.7.0</redisson.version>
+    <lettuce.version>7.9.0.RELEASE</lettuce.version>
+    <redisson.version>4.9.0</redisson.version>
 
-    <errorprone.version>2.52.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <google-java-format.version>2.0.0</google-java-format.version>
 
     <!-- millrace.process marks a standalone process, in which Millrace controls logging, not an embedding application. The server and tools set it themselves. -->
@@ -311,7 +312,7 @@
       <dependency>
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-metrics-default</artifactId>
-        <version>${ratis.version}</version>
+        <version>${ratis-metrics.version}</version>
       </dependency>
       <dependency>
         <groupId>software.amazon.awssdk</groupId>
@@ -488,7 +489,7 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.2</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -498,7 +499,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-source-plugin</artifactId>
-          <version>3.4.0</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -558,7 +559,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>${millrace.test.jvm}</argLine>
             <systemPropertyVariables>
@@ -607,14 +608,14 @@
               <!-- The plugin's default Checkstyle cannot parse current Java syntax. -->
               <groupId>com.puppycrawl.tools</groupId>
               <artifactId>checkstyle</artifactId>
-              <version>12.3.1</version>
+              <version>14.6.0</version>
             </dependency>
           </dependencies>
         </plugin>
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <googleJavaFormat>

@@ -23,7 +23,7 @@
     <!-- The quick tier does not test the packages, so only the profiles below build them. -->
     <millrace.packages.phase>none</millrace.packages.phase>
     <millrace.packages>all</millrace.packages>
-    <fabric8.version>7.4.0</fabric8.version>
+    <fabric8.version>8.0.0</fabric8.version>
   </properties>
 
   <dependencies>
@@ -57,7 +57,7 @@
     <dependency>
       <groupId>dnsjava</groupId>
       <artifactId>dnsjava</artifactId>
-      <version>3.6.3</version>
+      <version>3.7.1</version>
       <scope>test</scope>
     </dependency>
   </dependencies>
@@ -68,7 +68,7 @@
         <!-- Lists the libraries and their licences as input for BillOfMaterials. -->
         <groupId>org.cyclonedx</groupId>
         <artifactId>cyclonedx-maven-plugin</artifactId>
-        <version>2.9.1</version>
+        <version>2.9.3</version>
         <executions>
           <execution>
             <phase>${millrace.packages.phase}</phase>
@@ -154,12 +154,9 @@
                   <goal>exec</goal>
                 </goals>
                 <configuration>
-                  <executable>bash</executable>
+                  <executable>${java.home}/bin/java</executable>
                   <classpathScope>test</classpathScope>
                   <arguments>
-                    <argument>-c</argument>
-                    <argument>. ../../config/jdk.sh; find_jdk; exec "$jdk/bin/java" "$@"</argument>
-                    <argument>java</argument>
                     <argument>-Dmillrace.build.directory=${millrace.build.directory}</argument>
                     <argument>-Dmillrace.process=true</argument>
                     <argument>-classpath</argument>

@@ -10,16 +10,16 @@ import java.util.function.Consumer;
 
 /** The applications, and the commands that install and drive them. */
 public enum Application {
-  BULLMQ("BullMQ", "6.9.0"),
+  BULLMQ("BullMQ", "6.9.14"),
   CELERY("Celery", "5.6.3"),
   /** Debian's version, which {@code config/test-programs} installs. */
   PHP("PHP sessions", ""),
-  REDISSON("Redisson", "4.7.0"),
+  REDISSON("Redisson", "4.9.0"),
   RQ("RQ", "2.4.1"),
-  SOCKETIO("Socket.IO", "4.8.1");
+  SOCKETIO("Socket.IO", "4.8.4");
 
   private static final String NPM =
-      "npm install --prefix \"$INSTALLED\" --ignore-scripts --no-audit --no-fund ioredis@5.8.2 ";
+      "npm install --prefix \"$INSTALLED\" --ignore-scripts --no-audit --no-fund ioredis@6.2.0 ";
   private static final String CONDA =
       "micromamba create -q -y -p \"$INSTALLED\" --override-channels -c conda-forge"
           + " python=3.12 redis-py=7.4.0 ";

@@ -102,7 +102,7 @@ public final class RestoreTime {
     if (points.isEmpty()) {
       throw new IOException("the backup has no shard at that time");
     }
-    return points;
+    return List.copyOf(points);
   }
 
   private static RestorePoint reportNotes(

@@ -25,7 +25,7 @@ public record SlotRange(int first, int last, Address master) {
     if (ranges.isEmpty()) {
       throw new IOException("the cluster of " + address + " has no slots assigned");
     }
-    return ranges;
+    return List.copyOf(ranges);
   }
 
   /** All slots on one server. */

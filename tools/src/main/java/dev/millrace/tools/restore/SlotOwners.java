@@ -32,7 +32,7 @@ final class SlotOwners {
       }
     }
     if (!owners.isEmpty()) {
-      return owners;
+      return List.copyOf(owners);
     }
     // Only non-owners have keys in this slot. If one of them had finished importing the slot,
     // restore from that shard, because it has the same keys as the previous owner.

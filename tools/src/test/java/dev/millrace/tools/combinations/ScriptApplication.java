@@ -35,7 +35,7 @@ final class ScriptApplication implements Application {
 
   static Application node(Path directory, Library library, Way way, int port) throws IOException {
     if (!Files.exists(directory.resolve("node_modules"))) {
-      String install = " install --no-audit --no-fund --prefix . ioredis@5.8.2 redis@6.4.0";
+      String install = " install --no-audit --no-fund --prefix . ioredis@6.2.0 redis@6.4.0";
       Program.run(directory, (Program.require("npm") + install).split(" ", -1)).outputOfSuccess();
     }
     return new ScriptApplication(

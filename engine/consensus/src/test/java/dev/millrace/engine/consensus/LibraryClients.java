@@ -55,7 +55,7 @@ final class LibraryClients implements AutoCloseable {
             "--no-fund",
             "--prefix",
             ".",
-            "ioredis@5.8.2",
+            "ioredis@6.2.0",
             "redis@6.4.0")
         .outputOfSuccess();
   }

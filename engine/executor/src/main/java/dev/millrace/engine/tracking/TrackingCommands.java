@@ -228,6 +228,6 @@ public final class TrackingCommands {
     if (state.brokenRedirect) {
       flags.add("broken_redirect");
     }
-    return flags;
+    return List.copyOf(flags);
   }
 }

@@ -50,7 +50,12 @@ class JsonLimitsTest {
     assertThat(json.run("JSON.GET", "k", "$[?(@=~'((a{999}){999}){999}')]"))
         .contains("too many repetitions");
     assertThat(json.run("JSON.GET", "k", "$[?(@=~'^(a+)+b')]")).isEqualTo("[]");
-    assertThat(json.run("JSON.GET", "k", "$[?(@=~'(?i)[a-一]')]")).contains("U+1C80");
+  }
+
+  @Test
+  void shouldIgnoreCaseInARangeThatCoversOldCyrillicLetters() {
+    json.run("JSON.SET", "k", "$", "[\"A\",\"1\"]");
+    assertThat(json.run("JSON.GET", "k", "$[?(@=~'(?i)[a-一]')]")).isEqualTo("[\"A\"]");
   }
 
   @Test

@@ -188,7 +188,7 @@ final class ModelJson {
     List<Object> arguments = new ArrayList<>();
     String name = query.locations().isEmpty() ? "JSON.CLEAR" : change(query.locations(), arguments);
     arguments.addAll(0, List.of(name, key, query.path()));
-    return arguments;
+    return List.copyOf(arguments);
   }
 
   private String change(List<Location> locations, List<Object> arguments) {

@@ -67,13 +67,11 @@ public record SavePoint(long seconds, long changes) {
       if (points.isEmpty()) {
         return List.of(new Directive.FileLine(name + " \"\"", true));
       }
-      List<Directive.FileLine> lines = new ArrayList<>();
       // Write every rule, even the defaults, because any save line replaces the default rules.
-      for (SavePoint point : points) {
-        String line = name + " " + point.seconds + " " + point.changes;
-        lines.add(new Directive.FileLine(line, true));
-      }
-      return lines;
+      return points.stream()
+          .map(point ->
+              new Directive.FileLine(name + " " + point.seconds + " " + point.changes, true))
+          .toList();
     }
   }
 }

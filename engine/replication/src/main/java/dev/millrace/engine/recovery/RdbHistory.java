@@ -65,7 +65,7 @@ public record RdbHistory(ReplicationHistory history, long offset) {
       long validUpTo = Math.min(offset, Long.parseLong(entry.group(2)));
       all.add(new Earlier(ReplicationId.parse(entry.group(1)), validUpTo));
     }
-    return all;
+    return List.copyOf(all);
   }
 
   /**

@@ -36,8 +36,8 @@ import redis.clients.jedis.params.SetParams;
 @Timeout(300)
 @Tag("server")
 class StockClientsTest {
-  private static final String IOREDIS = "ioredis@6.0.0";
-  private static final String BULLMQ = "bullmq@6.7.0";
+  private static final String IOREDIS = "ioredis@6.2.0";
+  private static final String BULLMQ = "bullmq@6.9.14";
 
   @TempDir Path directory;
   private InProcessServer server;

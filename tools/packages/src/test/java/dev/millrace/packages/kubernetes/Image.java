@@ -1,13 +1,13 @@
 package dev.millrace.packages.kubernetes;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.millrace.process.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** The root file system and runtime configuration of a container image. */
 record Image(Path root, List<String> variables, String workingDirectory, String stopSignal) {
@@ -32,17 +32,17 @@ record Image(Path root, List<String> variables, String workingDirectory, String 
     ObjectMapper json = new ObjectMapper();
     JsonNode manifest = json.readTree(blobs.resolve("manifest.json").toFile()).get(0);
     for (JsonNode layer : manifest.get("Layers")) {
-      Programs.run("tar", "-xpzf", blobs.resolve(layer.asText()), "--numeric-owner", "-C", root);
+      Programs.run("tar", "-xpzf", blobs.resolve(layer.asString()), "--numeric-owner", "-C", root);
     }
     JsonNode config =
-        json.readTree(blobs.resolve(manifest.get("Config").asText()).toFile()).get("config");
+        json.readTree(blobs.resolve(manifest.get("Config").asString()).toFile()).get("config");
     ServerProcess.delete(blobs);
     return new Image(
         root,
         Stream.concat(
-                config.get("Env").valueStream().map(JsonNode::asText), Stream.of(JAVA_OPTIONS))
+                config.get("Env").valueStream().map(JsonNode::asString), Stream.of(JAVA_OPTIONS))
             .toList(),
-        config.get("WorkingDir").asText(),
-        config.path("StopSignal").asText("TERM"));
+        config.get("WorkingDir").asString(),
+        config.path("StopSignal").asString("TERM"));
   }
 }

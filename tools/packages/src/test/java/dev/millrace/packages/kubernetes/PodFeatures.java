@@ -1,7 +1,5 @@
 package dev.millrace.packages.kubernetes;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodSecurityContext;
 import java.io.IOException;
@@ -11,6 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * Checks that a pod uses only the fields that the fake kubelet implements, because the kubelet
@@ -49,12 +49,12 @@ final class PodFeatures {
             .replaceAll("(startup|liveness|readiness)Probe", "probe");
     if (value.isArray()) {
       value.forEach(element -> check(field, element, accepted, found));
-    } else if (value.asText().matches("(?s).*\\$(\\(\\w+\\)|\\$).*")) {
+    } else if (value.asString("").matches("(?s).*\\$(\\(\\w+\\)|\\$).*")) {
       found.add("variable expansion in " + field);
-    } else if (!accepted.contains(path) && !accepted.contains(path + "=" + value.asText())) {
+    } else if (!accepted.contains(path) && !accepted.contains(path + "=" + value.asString(""))) {
       value.forEachEntry((name, member) -> check(field + "." + name, member, accepted, found));
       if (value.isValueNode()) {
-        found.add(field + "=" + value.asText());
+        found.add(field + "=" + value.asString(""));
       }
     }
   }

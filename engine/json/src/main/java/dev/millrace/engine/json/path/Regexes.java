@@ -27,17 +27,6 @@ final class Regexes {
           "\\\\Q.*?(?:\\\\E|$)|\\\\.|\\[\\^?\\]?(?:\\[:\\^?\\w+:\\]|\\\\.|[^\\]])*+\\]|\\{(\\d{1,4})(?:,(\\d{0,4}))?\\}|.",
           java.util.regex.Pattern.DOTALL);
 
-  private static final java.util.regex.Pattern IGNORES_CASE =
-      java.util.regex.Pattern.compile("\\(\\?[msU]*i");
-
-  /**
-   * Detects patterns that may include U+1C80 to U+1C88. RE2/J 1.8 hangs when case-folding these
-   * letters.
-   */
-  private static final java.util.regex.Pattern MAY_COVER_OLD_CYRILLIC =
-      java.util.regex.Pattern.compile(
-          "[\\x{1c80}-\\x{1c88}]|\\\\x\\{|[^\\x{1c89}-\\x{10ffff}]-\\\\?[\\x{1c89}-\\x{10ffff}]");
-
   private final Budget budget;
   private final Map<String, Pattern> compiled = new HashMap<>();
 
@@ -91,10 +80,6 @@ final class Regexes {
     budget.spend(STEPS_PER_COMPILATION);
     if (expandedSize(source) > PROGRAM_SIZE_MAX) {
       throw new CommandError("ERR the regular expression has too many repetitions");
-    }
-    if (IGNORES_CASE.matcher(source).find() && MAY_COVER_OLD_CYRILLIC.matcher(source).find()) {
-      throw new CommandError(
-          "ERR a case-insensitive regular expression may not have \\x{...} or cover U+1C80 to U+1C88");
     }
     try {
       program = Pattern.compile(source);
