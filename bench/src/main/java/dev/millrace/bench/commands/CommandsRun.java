@@ -91,7 +91,7 @@ public final class CommandsRun extends ComparisonCommand {
     progress.println(format("%5.2f  %s", results.add(kind, row), row.title()));
   }
 
-  /** Adds the settings that the workloads need. */
+  /** Adds the settings that the workloads need, and keeps the titles of the table's columns. */
   private List<Contender> contendersFor(List<Workload> workloads)
       throws IOException, InterruptedException {
     Set<Kind> kinds = workloads.stream().map(Workload::kind).collect(Collectors.toSet());
@@ -99,7 +99,8 @@ public final class CommandsRun extends ComparisonCommand {
     for (Contender each : lineup.all()) {
       boolean serves = kinds.contains(Kind.SERVICE) && !lineup.runsPeer(each);
       Contender started = serves ? Services.enabledIn(each) : each;
-      all.add(kinds.contains(Kind.CLUSTER) ? ClusterNodes.of(started) : started);
+      Contender node = kinds.contains(Kind.CLUSTER) ? ClusterNodes.of(started) : started;
+      all.add(node.with(each.title(), List.of()));
     }
     return kinds.contains(Kind.TLS) ? TlsServers.of(all) : all;
   }
