@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(120)
 @Tag("server")
-class BackupPageTest {
+public class BackupPageTest {
   @TempDir Path root;
 
   @Test
@@ -102,11 +102,11 @@ class BackupPageTest {
         .filter(line -> line.startsWith("./millrace "));
   }
 
-  static String page(String name) throws IOException {
+  public static String page(String name) throws IOException {
     return Files.readString(Path.of("../docs", name + ".md"));
   }
 
-  static List<String> words(String command, Map<String, String> replacements) {
+  public static List<String> words(String command, Map<String, String> replacements) {
     return Pattern.compile("\"[^\"]*\"|'[^']*'|\\S+")
         .matcher(command.replaceAll(" #.*", ""))
         .results()

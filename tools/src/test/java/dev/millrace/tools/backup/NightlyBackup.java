@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * It takes the steps of {@link ShardBackup} with {@code --once}, whose own threads cannot be
  * simulated.
  */
-final class NightlyBackup implements Observer {
+public final class NightlyBackup implements Observer {
   private static final int RESTORES = 4;
   private static final int REPLY_SECONDS = 30;
 
@@ -58,7 +58,7 @@ final class NightlyBackup implements Observer {
   private @Nullable ReplicationId lastId;
   private long lastRunMillis;
 
-  NightlyBackup(World world, Draw draw, Path directory) {
+  public NightlyBackup(World world, Draw draw, Path directory) {
     this.world = world;
     this.draw = draw;
     this.directory = directory;

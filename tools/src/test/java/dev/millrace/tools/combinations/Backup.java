@@ -7,6 +7,8 @@ import dev.millrace.process.ServerProcess;
 import dev.millrace.tools.CommandLineRun;
 import dev.millrace.tools.LiveServer;
 import dev.millrace.tools.Millrace;
+import dev.millrace.tools.Replies;
+import dev.millrace.tools.Waits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

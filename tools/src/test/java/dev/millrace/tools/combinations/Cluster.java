@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.process.ServerProcess;
+import dev.millrace.tools.Replies;
+import dev.millrace.tools.Waits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,5 +1,6 @@
 package dev.millrace.tools.combinations;
 
+import dev.millrace.tools.Waits;
 import java.io.IOException;
 import java.util.List;
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.server.MillraceServer;
 import dev.millrace.engine.testing.BuildDirectory;
 import dev.millrace.process.ServerProcess;
+import dev.millrace.tools.Waits;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;

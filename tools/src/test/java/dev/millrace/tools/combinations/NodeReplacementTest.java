@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.testing.LaterPeers;
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.engine.testing.Traffic;
+import dev.millrace.tools.Waits;
 import dev.millrace.tools.combinations.Deployment.Shard;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,5 +1,6 @@
 package dev.millrace.tools.combinations;
 
+import dev.millrace.tools.Waits;
 import dev.millrace.tools.combinations.Deployment.Shard;
 import java.io.IOException;
 import java.util.List;

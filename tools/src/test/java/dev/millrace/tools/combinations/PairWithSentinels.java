@@ -2,6 +2,7 @@ package dev.millrace.tools.combinations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.tools.Waits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,13 +10,13 @@ import java.nio.file.Path;
 import java.util.Locale;
 
 /** The latest release, which is built from the repository's history once and then cached. */
-final class PreviousRelease implements Release {
+public final class PreviousRelease implements Release {
   private static final String VERSION = "0.9.0";
   private static final String COMMIT = "a30042341";
 
   private final Path home;
 
-  PreviousRelease() throws IOException {
+  public PreviousRelease() throws IOException {
     home = Path.of(System.getenv("HOME"), ".cache/millrace/checkout-" + COMMIT);
     if (!Files.exists(home)) {
       Path draft = Files.createTempDirectory(Files.createDirectories(home.getParent()), "checkout");

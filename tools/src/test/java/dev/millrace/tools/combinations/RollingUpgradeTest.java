@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import dev.millrace.tools.LiveServer;
+import dev.millrace.tools.Waits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by: the test's thread; {@link #connect} may be called from any thread.
  */
-final class Server implements AutoCloseable {
-  enum Role {
+public final class Server implements AutoCloseable {
+  public enum Role {
     NODE,
     SENTINEL,
     VOTER

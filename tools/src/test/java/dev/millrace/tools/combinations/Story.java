@@ -1,5 +1,6 @@
 package dev.millrace.tools.combinations;
 
+import dev.millrace.tools.Waits;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;

@@ -3,6 +3,7 @@ package dev.millrace.tools.combinations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.testing.RespClient;
+import dev.millrace.tools.Waits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,6 +3,8 @@ package dev.millrace.tools.combinations;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
+import dev.millrace.tools.Replies;
+import dev.millrace.tools.Waits;
 import dev.millrace.tools.combinations.Deployment.Shard;
 import java.io.IOException;
 import java.nio.file.Path;
