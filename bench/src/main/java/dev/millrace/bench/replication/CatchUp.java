@@ -83,8 +83,8 @@ final class CatchUp extends ReplicaComparison {
       names = "--only",
       split = ",",
       description =
-          "The loads: expiring, documents, sessions, stream, ranking (the default) and limiter; with"
-              + " --writes set, expiry, incr, hash, zset, multi, list, sadd and stream (default: all).")
+          "The loads: expiring, documents, sessions, stream, ranking (the default), limiter and cache;"
+              + " with --writes set, expiry, incr, hash, zset, multi, list, sadd and stream (default: all).")
   private List<String> only = List.of();
 
   @Option(names = "--tls", split = ",", description = "Those of them that also run over TLS.")
@@ -193,10 +193,7 @@ final class CatchUp extends ReplicaComparison {
         !lineup.peers().isEmpty() || (stockReplicaLoads.isEmpty() && rareRewriteLoads.isEmpty()),
         "--stock-replica and --rare-rewrites need a peer in --contenders");
     for (PeakLoad load : loads) {
-      // A peer's backlog would count against maxmemory.
-      require(
-          load.isApplication() && (restarts || load.directives.isEmpty()),
-          "--only: " + load + " is only for sustained");
+      require(load.isApplication(), "--only: " + load + " is only for sustained");
     }
   }
 
@@ -261,11 +258,11 @@ final class CatchUp extends ReplicaComparison {
       PeakLoad load, Contender contender, ReplicaKind kind, PreparedRequests requests)
       throws IOException, InterruptedException {
     try (Resources resources = new Resources()) {
-      RunningServer master = startOnVolume(contender, settings(contender), resources);
+      RunningServer master = startOnVolume(contender, settings(load, contender), resources);
       PlainClient client = master.client();
       load.setUp(client);
       MeasuredServer empty =
-          kind == ReplicaKind.STOCK ? startStock(resources) : master.startEmpty();
+          kind == ReplicaKind.STOCK ? startStock(load, resources) : master.startEmpty();
       try (Replica replica = master.attach(empty);
           Load writer = requests.connect(master.plainPort())) {
         calm.run(writer, lineup.runsPeer(contender) ? calm.peerSeconds() : calm.seconds());
@@ -301,19 +298,23 @@ final class CatchUp extends ReplicaComparison {
     }
   }
 
-  private MeasuredServer startStock(Resources resources) throws IOException, InterruptedException {
+  private MeasuredServer startStock(PeakLoad load, Resources resources)
+      throws IOException, InterruptedException {
     Contender peer = lineup.peers().getFirst();
     return startOnVolume(
-            peer.with(peer.title() + " as its replica", List.of()), settings(peer), resources)
+            peer.with(peer.title() + " as its replica", List.of()), settings(load, peer), resources)
         .process();
   }
 
-  private List<String> settings(Contender contender) {
+  private List<String> settings(PeakLoad load, Contender contender) {
     List<String> all = new ArrayList<>(List.of("--appendonly", "yes", "--repl-timeout", "3600"));
-    if (lineup.runsPeer(contender)) {
-      all.addAll(restarts ? List.of() : wholeOutageInMemory(2L * megabytes + "mb"));
-    } else if (megabytes > RETAINED_MEGABYTES) {
-      all.addAll(List.of("--aof-retention-size", 2L * megabytes + "mb"));
+    long keptMegabytes = 2L * megabytes;
+    boolean isKeptInMemory = lineup.runsPeer(contender) && !restarts;
+    all.addAll(load.directives(isKeptInMemory ? keptMegabytes : 0));
+    if (isKeptInMemory) {
+      all.addAll(wholeOutageInMemory(keptMegabytes + "mb"));
+    } else if (!lineup.runsPeer(contender) && megabytes > RETAINED_MEGABYTES) {
+      all.addAll(List.of("--aof-retention-size", keptMegabytes + "mb"));
     }
     return all;
   }

@@ -24,11 +24,14 @@ enum PeakLoad {
           1_500_000,
           200,
           (i, draw) ->
-              List.of(command("SET", "page:" + i, draw.text(100 + draw.below(400)), "EX", "3600"))),
-      "--maxmemory",
-      "200mb",
-      "--maxmemory-policy",
-      "allkeys-lru"),
+              List.of(
+                  command("SET", "page:" + i, draw.text(100 + draw.below(400)), "EX", "3600")))) {
+    @Override
+    List<String> directives(long backlogMegabytes) {
+      return List.of(
+          "--maxmemory", (200 + backlogMegabytes) + "mb", "--maxmemory-policy", "allkeys-lru");
+    }
+  },
 
   DOCUMENTS(
       "values of 4 KB",
@@ -131,12 +134,15 @@ enum PeakLoad {
 
   final String description;
   final Writes writes;
-  final List<String> directives;
 
-  PeakLoad(String description, Writes writes, String... directives) {
+  PeakLoad(String description, Writes writes) {
     this.description = description;
     this.writes = writes;
-    this.directives = List.of(directives);
+  }
+
+  /** The settings that the load needs. An enlarged backlog counts against maxmemory. */
+  List<String> directives(long backlogMegabytes) {
+    return List.of();
   }
 
   /** Gives a new master what the commands need. */

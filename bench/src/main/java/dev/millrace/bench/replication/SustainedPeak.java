@@ -178,7 +178,7 @@ final class SustainedPeak extends ReplicaComparison {
   private PeakRun run(PeakLoad load, Writers writers, Contender contender, Schedule schedule)
       throws IOException, InterruptedException {
     List<String> settings = new ArrayList<>(List.of("--appendonly", "yes"));
-    settings.addAll(load.directives);
+    settings.addAll(load.directives(0));
     try (Resources resources = new Resources()) {
       RunningServer master = startOnVolume(contender, settings, resources);
       MeasuredServer server = master.startEmpty();

@@ -60,7 +60,8 @@ class PeakLoadTest {
   }
 
   private static MeasuredServer redis(PeakLoad load) throws Exception {
-    return new MeasuredServer(Contender.redis("Redis", "redis-server"), List.of(), load.directives);
+    return new MeasuredServer(
+        Contender.redis("Redis", "redis-server"), List.of(), load.directives(0));
   }
 
   private static PreparedRequests firstBatches(PeakLoad load) {

@@ -110,6 +110,14 @@ class ReplicationRunsTest {
   }
 
   @Test
+  void aCatchUpOfACacheShouldBeTimedOnEveryServer() {
+    assertThat(rowsOfFirstTable(report(SHORT_CATCH_UP.replace("stream", "cache"))))
+        .map(row -> number(row, "MB/s"))
+        .hasSize(2)
+        .allMatch(rate -> rate > 0);
+  }
+
+  @Test
   void aCatchUpThatIsAFullSyncShouldFail() {
     Contender smallBacklog = Contender.parse("Small=redis-server --repl-backlog-size 16kb");
 
