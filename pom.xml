@@ -60,6 +60,7 @@
     <luajava.version>4.0.2</luajava.version>
     <slf4j.version>2.0.20</slf4j.version>
     <ratis.version>3.3.1</ratis.version>
+    <!-- Use ratis.version once ratis-metrics-default of that version resolves. -->
     <ratis-metrics.version>3.3.0</ratis-metrics.version>
     <aws-sdk.version>2.61.10</aws-sdk.version>
     <logback.version>1.6.10</logback.version>
