@@ -5,6 +5,7 @@ import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.engine.simulation.disk.Device;
 import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
 import java.io.IOException;
@@ -130,6 +131,24 @@ class StartChoiceTest {
     cutPower(server);
 
     assertThat(valueAfterRestart(server, "appendonly no")).isEqualTo("saved");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"appendonly yes", "appendonly no"})
+  @Simulated
+  void aDumpThatAShutdownSavedInPlaceOfAFailedAofShouldBeLoaded(String setting) {
+    SimulatedServer server = SimulatedServer.start();
+    run(server, "SET k old");
+    server.disk.device().fail(Device.Operation.WRITE);
+    server.connect().send("SET", "k", "new");
+    eventually(() -> server.log().contains("cannot start a new AOF"));
+    server.disk.device().repair();
+    server.connect().send("SHUTDOWN", "SAVE");
+    assertThat(server.awaitExitStatus()).isOne();
+
+    assertThat(valueAfterRestart(server, setting)).isEqualTo("new");
+    server.stop();
+    assertThat(valueAfterRestart(server, setting)).isEqualTo("new");
   }
 
   @Test

@@ -24,6 +24,11 @@ import dev.millrace.engine.server.Insight;
 import dev.millrace.engine.simulation.machine.World;
 import dev.millrace.engine.simulation.scenario.Tally.Check;
 import dev.millrace.engine.snapshot.RdbFormatException;
+import dev.millrace.engine.snapshot.RdbReader;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.Channels;
 import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -219,9 +224,11 @@ final class Watcher {
       if (!isOnNewVolume
           && member.settings.is("appendonly", "yes")
           && tally.shouldRun(Check.RECOVERED_OFFSET, skipReason)) {
+        long recovered =
+            member.hasLogged("newer than the existing AOF") ? offsetOfCheckedDump() : endBefore;
         member.require(
-            endBefore >= promisedOffset,
-            "has recovered up to " + endBefore + ", and had promised " + promisedOffset);
+            recovered >= promisedOffset,
+            "has recovered up to " + recovered + ", and had promised " + promisedOffset);
       }
       promiseNothing("a start that did not finish");
       isOnNewVolume = false;
@@ -229,6 +236,19 @@ final class Watcher {
       ages.reset();
       server.afterEffect(this::record);
       server.afterRound(this::roundEnded);
+    }
+
+    /** A dump that replaces a failed AOF begins a new history, so it has to keep the promise. */
+    private long offsetOfCheckedDump() {
+      byte[] rdb = member.disk.read("/data", "dump.rdb");
+      model.observeSnapshot(when() + " has recovered from a dump", rdb, hasLocalWrites());
+      try (RdbReader reader =
+          new RdbReader(
+              Channels.newChannel(new ByteArrayInputStream(rdb)), keyspace.databases(), false)) {
+        return Long.parseLong(reader.readHeader().getOrDefault("repl-offset", "0"));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
     }
 
     private History ownHistory() {
