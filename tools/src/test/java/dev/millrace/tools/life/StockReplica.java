@@ -15,6 +15,7 @@ import dev.millrace.tools.resp.RespConnection;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
@@ -90,11 +91,31 @@ final class StockReplica implements Observer {
     } else if (isInAof(before) && isInAof(Operator.info(master, "replication"))) {
       assertThat(reply[0]).as("the reply at offset " + offset).isEqualTo("CONTINUE");
     }
-    leave(view);
+    long asked = offset;
+    Info after = leave(view);
+    if (absentOffset(before, world.clients()).isEmpty()) {
+      // A node that was partitioned may have received any offset after its last ACK.
+      view.away().stream()
+          .filter(node -> absentOffset(before, node.host).orElse(Long.MAX_VALUE) <= asked)
+          .filter(node -> absentOffset(after, node.host).isEmpty())
+          .forEach(view.mistaken()::add);
+    }
   }
 
-  /** Leaves between two writes: at an absent node's offset, it would pass for that node. */
-  private void leave(View view) throws Exception {
+  private static OptionalLong absentOffset(Info master, Host replica) {
+    return master.fields().entrySet().stream()
+        .filter(field -> field.getKey().matches("absent_replica\\d+"))
+        .map(Map.Entry::getValue)
+        .filter(entry -> entry.startsWith("ip=" + replica.address() + ","))
+        .mapToLong(entry -> Long.parseLong(entry.replaceAll(".*,offset=(\\d+),.*", "$1")))
+        .findFirst();
+  }
+
+  /**
+   * Leaves between two writes: at an absent node's offset, it would pass for that node. Returns the
+   * master's {@code INFO replication}.
+   */
+  private Info leave(View view) throws Exception {
     try (RespConnection client = connect(view.master())) {
       client.call("SET", KEY, "1");
       Info master = Operator.info(view.master(), "replication");
@@ -102,6 +123,7 @@ final class StockReplica implements Observer {
       offset = master.offset();
       client.call("DEL", KEY);
       client.call("WAIT", Integer.toString(view.replicas().size()), "10000");
+      return master;
     }
   }
 

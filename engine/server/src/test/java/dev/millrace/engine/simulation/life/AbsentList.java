@@ -11,8 +11,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Requires that the master lists every node that is away. The manual allows two exceptions: a
- * promotion does not inherit a lost entry, and only an AOF takes the list through a restart.
+ * Requires that the master lists every node that is away. The manual allows three exceptions: a
+ * promotion does not inherit a lost entry, only an AOF takes the list through a restart, and an
+ * unknown replica that asks for a node's position counts as that node under a new address.
  */
 final class AbsentList implements Observer {
   /** Where a node was last seen listed, and whether it could resume with room to spare. */
@@ -25,13 +26,14 @@ final class AbsentList implements Observer {
   public void observe(View view) throws IOException {
     sightings.keySet().retainAll(view.away());
     excused.retainAll(view.away());
+    view.mistaken().retainAll(view.away());
     Service master = view.master();
     Info info = Operator.info(master, "replication");
     for (Service node : view.away()) {
       Sighting last = sightings.get(node);
       if (lists(info, node)) {
         sightings.put(node, new Sighting(master, master.node(), Nodes.covers(info, node)));
-      } else if (!excused.contains(node)) {
+      } else if (!excused.contains(node) && !view.mistaken().contains(node)) {
         boolean hasRestarted = last != null && !master.node().equals(last.process());
         boolean wasLost = last != null && !last.isCovered() && last.master() != master;
         InvariantViolation.unless(

@@ -42,6 +42,7 @@ final class Life {
   private final Dataset dataset;
   private final List<Observer> observers;
   private final Set<Enum<?>> reached = new LinkedHashSet<>();
+  private final Set<Service> mistaken = new LinkedHashSet<>();
   private Service usualMaster;
 
   Life(World world, Deployment deployment, Plan plan, Draw draw, List<Observer> observers)
@@ -142,6 +143,7 @@ final class Life {
         nodes.replicas(),
         nodes.present().stream().filter(nodes::hasAof).toList(),
         nodes.away(),
+        mistaken,
         dataset.keys(),
         dataset.changedMillis());
   }

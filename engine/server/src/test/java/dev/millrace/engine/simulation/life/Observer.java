@@ -12,6 +12,8 @@ public interface Observer {
    * @param replicas the other present nodes
    * @param withAof the present nodes that have an AOF
    * @param away the nodes that have left and not returned
+   * @param mistaken those of them for which a master has taken an unknown replica, because of its
+   *     position; an observer that plays such a replica adds them
    * @param keys those that begin with {@link #KEY_PREFIX}
    * @param keysSinceMillis since when they are unchanged, by the clock that all hosts share
    */
@@ -20,6 +22,7 @@ public interface Observer {
       List<Service> replicas,
       List<Service> withAof,
       List<Service> away,
+      Set<Service> mistaken,
       Set<String> keys,
       long keysSinceMillis) {}
 
