@@ -749,7 +749,7 @@
       <!-- Mutation testing by PIT, outside CI: see TESTING.md. -->
       <id>mutants</id>
       <properties>
-        <targetClasses>*.Backlog,*.Block,*.ReplicationHistory,*.LogWriter,*.SegmentedLog,*.Pin,*.Hold,*.LogRecovery,*.FileChecks,*.SegmentSource,*.ReplicationStream,*.Bases,*.FullSyncs,*.ExecutorLoop,*.Slices,*.Outbox,*.BufferBudget,*.ReplyPool,*.StreamApplier,*.ReplyGate,*.ReplyOrder,*.Leadership,*.Register,*.InSync,*.member.Member,*.PromotionRule,*.ReplicaChoice,*.Votes,*.Candidacy</targetClasses>
+        <targetClasses>*.Backlog,*.Block,*.ReplicationHistory,*.LogWriter,*.core.Catalog,*.core.Edit,*.core.Tail,*.Pin,*.Hold,*.LogRecovery,*.FileChecks,*.SegmentSource,*.ReplicationStream,*.Bases,*.FullSyncs,*.ExecutorLoop,*.Slices,*.Outbox,*.BufferBudget,*.ReplyPool,*.StreamApplier,*.ReplyGate,*.ReplyOrder,*.Leadership,*.Register,*.InSync,*.member.Member,*.PromotionRule,*.ReplicaChoice,*.Votes,*.Candidacy</targetClasses>
         <targetTests>dev.millrace.*Test,dev.millrace.*Test$*</targetTests>
         <millrace.mutantsPerClass>4</millrace.mutantsPerClass>
         <millrace.mutants.excludedTags>server,long</millrace.mutants.excludedTags>

@@ -21,12 +21,15 @@ public final class MutatingLoader extends ClassLoader {
 
   private final List<Mutation> mutations;
 
+  /** Fails if a class or a method of the mutations does not exist. */
   public MutatingLoader(List<Mutation> mutations) {
     super(MutatingLoader.class.getClassLoader());
     this.mutations = mutations;
     for (Mutation mutation : mutations) {
-      if (getResource("dev/millrace/" + mutation.className.replace('.', '/') + ".class") == null) {
-        throw new IllegalArgumentException("no such class: " + mutation.className);
+      try {
+        byte[] _ = mutate(classFile("dev.millrace." + mutation.className), mutation);
+      } catch (ClassNotFoundException e) {
+        throw new IllegalArgumentException("no such class: " + mutation.className, e);
       }
     }
   }
@@ -43,17 +46,21 @@ public final class MutatingLoader extends ClassLoader {
     if (loaded != null) {
       return loaded;
     }
+    byte[] bytes = classFile(name);
+    for (Mutation mutation : mutations) {
+      bytes = name.equals("dev.millrace." + mutation.className) ? mutate(bytes, mutation) : bytes;
+    }
+    // The audit tells the product from the tests by where a class comes from.
+    ProtectionDomain origin = Class.forName(name, false, getParent()).getProtectionDomain();
+    return defineClass(name, bytes, 0, bytes.length, origin);
+  }
+
+  private byte[] classFile(String name) throws ClassNotFoundException {
     try (InputStream file = getResourceAsStream(name.replace('.', '/') + ".class")) {
       if (file == null) {
         throw new ClassNotFoundException(name);
       }
-      byte[] bytes = file.readAllBytes();
-      for (Mutation mutation : mutations) {
-        bytes = name.equals("dev.millrace." + mutation.className) ? mutate(bytes, mutation) : bytes;
-      }
-      // The audit tells the product from the tests by where a class comes from.
-      ProtectionDomain origin = Class.forName(name, false, getParent()).getProtectionDomain();
-      return defineClass(name, bytes, 0, bytes.length, origin);
+      return file.readAllBytes();
     } catch (IOException e) {
       throw new ClassNotFoundException(name, e);
     }

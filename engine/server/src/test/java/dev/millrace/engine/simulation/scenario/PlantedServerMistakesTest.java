@@ -1,6 +1,7 @@
 package dev.millrace.engine.simulation.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import dev.millrace.engine.simulation.scenario.MutatingLoader.Mutation;
 import dev.millrace.engine.testing.LiveServer;
@@ -25,8 +26,6 @@ import org.junit.jupiter.params.provider.EnumSource;
  * A mutation test of the simulation. It injects past or plausible bugs into the server, and the
  * generic random scenario must detect each of them.
  */
-@Tag("long")
-@Tag("server")
 class PlantedServerMistakesTest {
   private static final int DEFAULT_SEEDS = ServerSimulationTest.DEFAULT_SEEDS;
   private static final int SEEDS_MAX = 3000;
@@ -74,7 +73,9 @@ class PlantedServerMistakesTest {
   @SuppressWarnings("ImmutableEnumChecker") // The replacement method bodies are stateless.
   enum Bug {
     EVERYSEC_NEVER_FSYNCS_ON_ITS_TIMER(
-        "has not fsynced", DEFAULT_SEEDS, new Mutation("aof.Journal", "isFsyncOverdue", FALSE)),
+        "has not fsynced",
+        DEFAULT_SEEDS,
+        new Mutation("aof.append.Journal", "isFsyncOverdue", FALSE)),
     WRITERS_DO_NOT_WAIT_FOR_A_LATE_JOURNAL(
         "older than 10 ms",
         DEFAULT_SEEDS,
@@ -122,7 +123,7 @@ class PlantedServerMistakesTest {
     REDIS_LOADS_A_REPLICA_INTO_THE_WRONG_DATABASE(
         "Redis loads from",
         DEFAULT_SEEDS,
-        new Mutation("aof.StockBarrier", "beginsWithSelect", TRUE)),
+        new Mutation("aof.core.StockBarrier", "beginsWithSelect", TRUE)),
     A_LACK_OF_DESCRIPTORS_REFUSES_WRITES_FOR_GOOD(
         "AOF error on a healthy disk",
         DEFAULT_SEEDS,
@@ -161,11 +162,11 @@ class PlantedServerMistakesTest {
     RETENTION_IGNORES_THE_POSITIONS_OF_REPLICAS(
         "deletes .* needs from",
         DEFAULT_SEEDS,
-        new Mutation("aof.Retention", "claimedFrom", NO_LIMIT)),
+        new Mutation("aof.retention.Retention", "claimedFrom", NO_LIMIT)),
     A_MISSING_SEGMENT_IS_OFFERED_AGAIN_AND_AGAIN(
         "has caught up|its link",
         SEEDS_MAX,
-        new Mutation("aof.FileChecks", "markBad", CodeBuilder::return_)),
+        new Mutation("aof.check.FileChecks", "markBad", CodeBuilder::return_)),
     A_MISSING_BASE_IS_NOT_REPAIRED(
         "has a sound AOF",
         SEEDS_MAX,
@@ -210,12 +211,21 @@ class PlantedServerMistakesTest {
     }
   }
 
+  /** The search is in the long tier, so this is what tells CI of a class that has moved. */
+  @ParameterizedTest
+  @EnumSource
+  void everyBugShouldNameMethodsThatExist(Bug bug) {
+    assertThatNoException().isThrownBy(() -> new MutatingLoader(bug.mutations));
+  }
+
   /**
    * Each bug gets a JVM of its own. A mutated copy of the classes keeps about 20 MB of heap for
    * good, so this many do not fit into one.
    */
   @ParameterizedTest
   @EnumSource
+  @Tag("long")
+  @Tag("server")
   void theSimulationShouldDetectTheInjectedBug(Bug bug) throws IOException, InterruptedException {
     List<String> command = LiveServer.program(PlantedServerMistakesTest.class);
     command.add(bug.name());
