@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the test's thread; {@link #connect} may be called from any thread.
  */
 public final class Server implements AutoCloseable {
+  /** The program that the process runs. */
   public enum Role {
     NODE,
     SENTINEL,

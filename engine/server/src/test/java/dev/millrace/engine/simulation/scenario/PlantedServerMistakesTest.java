@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * A mutation test of the simulation. It injects past or plausible bugs into the server, and the
  * generic random scenario must detect each of them.
  */
+@Tag("server")
 class PlantedServerMistakesTest {
   private static final int DEFAULT_SEEDS = ServerSimulationTest.DEFAULT_SEEDS;
   private static final int SEEDS_MAX = 3000;
@@ -225,7 +226,6 @@ class PlantedServerMistakesTest {
   @ParameterizedTest
   @EnumSource
   @Tag("long")
-  @Tag("server")
   void theSimulationShouldDetectTheInjectedBug(Bug bug) throws IOException, InterruptedException {
     List<String> command = LiveServer.program(PlantedServerMistakesTest.class);
     command.add(bug.name());
