@@ -105,7 +105,7 @@ final class AofCreator {
           }
           undeleted.decrementAndGet();
         };
-    environment.newThread("log-start", steps).start();
+    places.jobs().start("log-start", steps);
   }
 
   @FunctionalInterface
@@ -187,7 +187,7 @@ final class AofCreator {
 
   private void delete(SegmentedLog former) {
     try {
-      while (former.isPinned()) {
+      while (former.isPinned() && !places.jobs().isClosed()) {
         environment.parkNanos(READERS_POLL_NANOS);
       }
       former.close();

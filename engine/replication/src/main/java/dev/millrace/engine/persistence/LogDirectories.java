@@ -35,13 +35,20 @@ public final class LogDirectories implements AutoCloseable {
   private static final String REPLICAS = "-replicas";
 
   private final Environment environment;
+  private final FileJobs jobs;
   private final Map<Path, DirectoryLock> owned = new HashMap<>();
   private String owner;
   private volatile boolean isShuttingDown;
 
   LogDirectories(Environment environment, Config config) {
     this.environment = environment;
+    jobs = new FileJobs(environment);
     owner = describeOwner(config);
+  }
+
+  /** The jobs that must end before the locks are released. */
+  FileJobs jobs() {
+    return jobs;
   }
 
   private static String describeOwner(Config config) {

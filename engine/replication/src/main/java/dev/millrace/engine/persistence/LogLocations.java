@@ -60,6 +60,10 @@ final class LogLocations {
     this.history = history;
   }
 
+  FileJobs jobs() {
+    return directories.jobs();
+  }
+
   /** Captures the starting point for a new AOF. Executor thread. */
   StartPoint at(long offset, LogOptions options) {
     return new StartPoint(config.persistence.logDirectory(), options, offset, history.get());
@@ -82,7 +86,7 @@ final class LogLocations {
     PreviousLog found = previous;
     if (found != null) {
       previous = null;
-      environment.newThread("log-start", () -> retire(found)).start();
+      jobs().start("log-start", () -> retire(found));
     }
   }
 

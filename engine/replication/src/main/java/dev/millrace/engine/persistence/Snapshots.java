@@ -40,6 +40,7 @@ public final class Snapshots implements Slice {
   private final Keyspace keyspace;
   private final BooleanSupplier hasPartialWrites;
   private final RequestRing ring;
+  private final FileJobs jobs;
   private final Supplier<SnapshotFile.Options> options;
   private @Nullable SnapshotChannel channel;
   // The channel to the snapshot thread, after the keyspace scan has queued its last entry. Null
@@ -62,15 +63,17 @@ public final class Snapshots implements Slice {
    * @param hasPartialWrites whether the keyspace holds partial writes of an abandoned script, which
    *     must not be saved
    */
-  public Snapshots(
+  Snapshots(
       Keyspace keyspace,
       BooleanSupplier hasPartialWrites,
       RequestRing ring,
+      FileJobs jobs,
       Supplier<SnapshotFile.Options> options) {
     this.environment = ring.environment();
     this.keyspace = keyspace;
     this.hasPartialWrites = hasPartialWrites;
     this.ring = ring;
+    this.jobs = jobs;
     this.options = options;
   }
 
@@ -152,11 +155,13 @@ public final class Snapshots implements Slice {
             environment::nanoTime,
             outcome -> {
               SnapshotOutcome last = complete(whenWritten, outcome);
+              jobs.end();
               ring.submit(() -> {
                 ended();
                 whenEnded.accept(last);
               });
             });
+    jobs.begin();
     SnapshotChannel output = file.libraries(libraries.get()).whenConsumed(this::consumed).start();
     channel = output;
     SnapshotEntries entryWriter = new SnapshotEntries(output, keyspace);

@@ -103,6 +103,7 @@ public final class Storage implements StorageAtShutdown {
             dataset.keyspace,
             dataset.effects::isSealed,
             requests,
+            directories.jobs(),
             () -> SnapshotSettings.options(environment, config.persistence, this::snapshotRate));
     snapshots.libraries(core.scripts().libraries()::sources);
     RdbSaves saves = newSaves(headers);
@@ -564,6 +565,12 @@ public final class Storage implements StorageAtShutdown {
     return lifeCycle.isAppendonlyOn() && awaitsRenewal()
         ? AofLoss.NO_BASE_OF_PROMOTION
         : AofLoss.NONE;
+  }
+
+  /** Releases memory and files, and waits for the {@link FileJobs}. The executor has stopped. */
+  public void close() throws IOException {
+    store.close();
+    directories.jobs().close();
   }
 
   public Environment environment() {

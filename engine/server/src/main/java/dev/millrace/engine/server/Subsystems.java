@@ -130,7 +130,7 @@ record Subsystems(
   void close() throws IOException {
     plugins.close();
     master.close();
-    storage.store().close();
+    storage.close();
     following.close();
     clients.close();
     core.dataset().dispatching.serving().close();

@@ -28,21 +28,19 @@ final class StorageParts {
     Environment system = Environment.SYSTEM;
     position = new DatasetPosition(system, store.stream, condition);
     position.history(StreamOnDisk.HISTORY);
-    dumps =
-        new ForeignDumps(
-            system, store.config, new LogDirectories(system, store.config), () -> false);
+    LogDirectories directories = new LogDirectories(system, store.config);
+    dumps = new ForeignDumps(system, store.config, directories, () -> false);
     headers = new RdbHeaders(dataset.clock, dataset.keyspace, position, dumps, () -> true);
     snapshots =
         new Snapshots(
             dataset.keyspace,
             dataset.effects::isSealed,
             ring,
+            directories.jobs(),
             () -> SnapshotSettings.options(system, store.config.persistence, () -> 0));
     bases =
         new Bases(snapshots, store.lifeCycle::mayBeginBase, store.stream::roll, headers::ofBase);
-    LogLocations places =
-        new LogLocations(
-            system, store.config, new LogDirectories(system, store.config), position::history);
+    LogLocations places = new LogLocations(system, store.config, directories, position::history);
     requests =
         new BaseRequests(
             store.lifeCycle,

@@ -1,0 +1,81 @@
+package dev.millrace.engine.persistence;
+
+import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.simulation.disk.Device.Operation;
+import dev.millrace.engine.simulation.machine.Simulated;
+import dev.millrace.engine.simulation.machine.SimulatedServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests that a server which has stopped no longer works on its files. */
+@Tag("slow")
+class FileJobsTest {
+  private static final String TIMED_OUT = "The disk has not finished";
+
+  private static List<String> files(SimulatedServer server) {
+    try (Stream<Path> files = Files.list(server.directory())) {
+      return files.map(file -> String.valueOf(file.getFileName())).toList();
+    } catch (IOException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  private static SimulatedServer saving(Duration deletion) {
+    SimulatedServer server =
+        SimulatedServer.start("appendonly no", "save \"\"", "rdb-key-save-delay 100000000");
+    server.client().text("SET", "k", "v");
+    server.client().text("BGSAVE");
+    eventually(() -> files(server).stream().anyMatch(name -> name.startsWith("temp-")));
+    server.disk.device().delay(Operation.DELETE, deletion);
+    return server;
+  }
+
+  @Test
+  @Simulated
+  void aStopShouldWaitUntilACancelledSaveHasDeletedItsFile() {
+    SimulatedServer server = saving(Duration.ofSeconds(3));
+
+    server.stop();
+
+    assertThat(files(server)).noneMatch(name -> name.startsWith("temp-"));
+    assertThat(server.log()).doesNotContain(TIMED_OUT);
+  }
+
+  @Test
+  @Simulated
+  void aDeletionThatHangsShouldNotKeepTheServerFromStopping() {
+    SimulatedServer server = saving(Duration.ofHours(1));
+
+    server.stop();
+
+    assertThat(server.log()).contains(TIMED_OUT);
+  }
+
+  @Test
+  @Simulated
+  void aStopShouldWaitUntilAReplacedAofIsDeleted() {
+    SimulatedServer master = SimulatedServer.start("appendonly no", "save 900 1");
+    SimulatedServer replica = SimulatedServer.start();
+    replica.follow(master);
+    replica.stop();
+    assertThat(files(master)).contains("appendonlydir-replicas");
+    master.disk.device().delay(Operation.DELETE, Duration.ofMillis(200));
+    long deletions = master.disk.device().count(Operation.DELETE);
+
+    // Without save points, the AOF for replicas moves to memory.
+    master.client().text("CONFIG", "SET", "save", "");
+    eventually(() -> master.disk.device().count(Operation.DELETE) > deletions);
+    master.stop();
+
+    assertThat(files(master)).doesNotContain("appendonlydir-replicas");
+    assertThat(master.log()).doesNotContain(TIMED_OUT);
+  }
+}
