@@ -46,7 +46,14 @@ class ClientDiscoveryTest {
 
   private enum Failover {
     FOLLOWED,
-    NEEDS_NEW_CLIENT
+    /** The client can stay with the old master if it has seen two masters, also with Redis. */
+    FOLLOWED_AFTER_HANDOVER,
+    NEEDS_NEW_CLIENT;
+
+    boolean needsNewClient(Shard shard) {
+      return this == NEEDS_NEW_CLIENT
+          || (this == FOLLOWED_AFTER_HANDOVER && shard.hasTwoMastersInFailover());
+    }
   }
 
   private record Row(Library library, Way way, Reads reads, Failover failover) {}
@@ -61,7 +68,7 @@ class ClientDiscoveryTest {
           new Row(Library.JEDIS, Way.SENTINEL, Reads.MASTER, Failover.FOLLOWED),
           new Row(Library.JEDIS, Way.CLUSTER, Reads.REPLICA, Failover.FOLLOWED),
           new Row(Library.REDISSON, Way.ADDRESS, Reads.MASTER, Failover.NEEDS_NEW_CLIENT),
-          new Row(Library.REDISSON, Way.LIST, Reads.REPLICA, Failover.FOLLOWED),
+          new Row(Library.REDISSON, Way.LIST, Reads.REPLICA, Failover.FOLLOWED_AFTER_HANDOVER),
           new Row(Library.REDISSON, Way.SENTINEL, Reads.REPLICA, Failover.FOLLOWED),
           new Row(Library.REDISSON, Way.CLUSTER, Reads.REPLICA, Failover.FOLLOWED),
           new Row(Library.IOREDIS, Way.ADDRESS, Reads.MASTER, Failover.NEEDS_NEW_CLIENT),
@@ -137,7 +144,7 @@ class ClientDiscoveryTest {
     shard.failOver();
     for (Row row : List.copyOf(applications.keySet())) {
       Application application = Objects.requireNonNull(applications.get(row));
-      if (row.failover() == Failover.NEEDS_NEW_CLIENT) {
+      if (row.failover().needsNewClient(shard)) {
         application.close();
         application = connect(row, shard, shard.replica());
         applications.put(row, application);

@@ -93,6 +93,11 @@ record Shard(Instance master, Instance replica, Instance absent, @Nullable Insta
     }
   }
 
+  /** A stock Sentinel demotes the old master only seconds after the promotion. */
+  boolean hasTwoMastersInFailover() {
+    return sentinel != null && sentinel.product.isStock();
+  }
+
   /** Lets the master and the replica swap their roles. */
   void failOver() {
     if (sentinel == null) {
