@@ -1,5 +1,7 @@
 package dev.millrace.tools.backup;
 
+import static dev.millrace.tools.backup.ManualPages.page;
+import static dev.millrace.tools.backup.ManualPages.words;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.tools.CommandLineRun;
@@ -13,7 +15,6 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(120)
 @Tag("server")
-public class BackupPageTest {
+class BackupPageTest {
   @TempDir Path root;
 
   @Test
@@ -100,20 +101,6 @@ public class BackupPageTest {
     return (page("backup") + page("restore") + page("buckets"))
         .lines()
         .filter(line -> line.startsWith("./millrace "));
-  }
-
-  public static String page(String name) throws IOException {
-    return Files.readString(Path.of("../docs", name + ".md"));
-  }
-
-  public static List<String> words(String command, Map<String, String> replacements) {
-    return Pattern.compile("\"[^\"]*\"|'[^']*'|\\S+")
-        .matcher(command.replaceAll(" #.*", ""))
-        .results()
-        .skip(1)
-        .map(word -> word.group().replaceAll("[\"']", ""))
-        .map(word -> replacements.getOrDefault(word, word))
-        .toList();
   }
 
   private static void run(String command, Map<String, String> replacements) {

@@ -11,7 +11,7 @@ import dev.millrace.tools.EveryType;
 import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.Moment;
 import dev.millrace.tools.aof.Timeline;
-import dev.millrace.tools.backup.BackupPageTest;
+import dev.millrace.tools.backup.ManualPages;
 import dev.millrace.tools.backup.RunningBackup;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -110,7 +110,7 @@ class StockBackupTest {
 
   private void backUpAndRestore(String version) throws Exception {
     List<String> commands =
-        BackupPageTest.page("backup-of-redis")
+        ManualPages.page("backup-of-redis")
             .lines()
             .filter(line -> line.matches("(\\./millrace|redis-server) .*"))
             .toList();
@@ -125,7 +125,7 @@ class StockBackupTest {
         await(() -> newest().bases().size() > 1);
       }
       // No base follows, so each restore has to replay all writes from here on.
-      List<String> options = BackupPageTest.words(commands.getFirst(), names);
+      List<String> options = ManualPages.words(commands.getFirst(), names);
       try (RunningBackup backup = attach(master, options.subList(3, options.size()))) {
         backup.awaitCaughtUp();
         replica.follow(master.port());
@@ -148,11 +148,10 @@ class StockBackupTest {
       names.put("/restored", restored.toString());
       names.put("2026-01-31 18:31:00", Moment.of(snapshot.second * 1000));
       CommandLineRun run = succeed(commands.get(2), names);
-      String options = String.join(" ", BackupPageTest.words(commands.get(3), names));
+      String options = String.join(" ", ManualPages.words(commands.get(3), names));
       String program = later == LaterPeers.VALKEY_9 ? "valkey-server " : "redis-server ";
       assertThat(run.out()).contains(version + " or later", program + options + " --databases 20");
-      try (RealRedis loaded =
-          start(restored, BackupPageTest.words(run.lines().getLast(), Map.of()))) {
+      try (RealRedis loaded = start(restored, ManualPages.words(run.lines().getLast(), Map.of()))) {
         assertThat(loaded.digest()).isEqualTo(snapshot.digest);
         assertThat(loaded.client().text("FCALL", "one", "0")).isEqualTo("1");
         assertThat(loaded.log()).doesNotContain("CRITICAL");
@@ -171,7 +170,7 @@ class StockBackupTest {
   private RealRedis startSource() throws IOException {
     String rules =
         Pattern.compile("A backup needs `([^`]*)`")
-            .matcher(BackupPageTest.page("backup"))
+            .matcher(ManualPages.page("backup"))
             .results()
             .findFirst()
             .orElseThrow()
@@ -240,7 +239,7 @@ class StockBackupTest {
   }
 
   private static CommandLineRun succeed(String command, Map<String, String> names) {
-    CommandLineRun run = CommandLineRun.of(BackupPageTest.words(command, names).toArray());
+    CommandLineRun run = CommandLineRun.of(ManualPages.words(command, names).toArray());
     assertThat(run.status()).as("%s: %s%s", command, run.out(), run.err()).isZero();
     return run;
   }

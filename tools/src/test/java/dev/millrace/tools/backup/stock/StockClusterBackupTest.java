@@ -10,7 +10,7 @@ import dev.millrace.process.ServerProcess;
 import dev.millrace.tools.CommandLineRun;
 import dev.millrace.tools.aof.DirectoryLocation;
 import dev.millrace.tools.aof.Location;
-import dev.millrace.tools.backup.BackupPageTest;
+import dev.millrace.tools.backup.ManualPages;
 import dev.millrace.tools.backup.RunningBackup;
 import dev.millrace.tools.backup.source.ClusterNode;
 import dev.millrace.tools.backup.source.MasterPolls;
@@ -189,7 +189,7 @@ class StockClusterBackupTest {
     assertThat(run.status()).as(run.err()).isZero();
     Map<String, RealRedis> byPort = new HashMap<>();
     for (String line : run.lines().stream().filter(each -> each.startsWith("  ")).toList()) {
-      List<String> words = BackupPageTest.words(line, Map.of());
+      List<String> words = ManualPages.words(line, Map.of());
       if (words.contains("--port")) {
         byPort.put(words.getLast(), start(words.subList(0, words.indexOf("--port"))));
       } else {
