@@ -15,7 +15,6 @@ import dev.millrace.tools.resp.RespConnection;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
@@ -93,22 +92,20 @@ final class StockReplica implements Observer {
     }
     long asked = offset;
     Info after = leave(view);
-    if (absentOffset(before, world.clients()).isEmpty()) {
-      // A node that was partitioned may have received any offset after its last ACK.
+    if (before.absent(world.clients().address()).isEmpty()) {
       view.away().stream()
-          .filter(node -> absentOffset(before, node.host).orElse(Long.MAX_VALUE) <= asked)
-          .filter(node -> absentOffset(after, node.host).isEmpty())
+          .filter(node -> mayBeAt(before, node, asked))
+          .filter(node -> after.absent(node.host.address()).isEmpty())
           .forEach(view.mistaken()::add);
     }
   }
 
-  private static OptionalLong absentOffset(Info master, Host replica) {
-    return master.fields().entrySet().stream()
-        .filter(field -> field.getKey().matches("absent_replica\\d+"))
-        .map(Map.Entry::getValue)
-        .filter(entry -> entry.startsWith("ip=" + replica.address() + ","))
-        .mapToLong(entry -> Long.parseLong(entry.replaceAll(".*,offset=(\\d+),.*", "$1")))
-        .findFirst();
+  /** A node that was partitioned may have received any offset after its last ACK. */
+  private static boolean mayBeAt(Info master, Service node, long offset) {
+    return master
+        .absent(node.host.address())
+        .filter(line -> line.number("offset") <= offset)
+        .isPresent();
   }
 
   /**

@@ -49,8 +49,7 @@ final class AbsentList implements Observer {
 
   /** A partitioned replica counts as connected until its link times out. */
   private static boolean lists(Info info, Service node) {
-    return info.fields().entrySet().stream()
-        .filter(field -> field.getKey().matches("(absent_replica|slave)\\d+"))
-        .anyMatch(field -> field.getValue().startsWith("ip=" + node.host.address() + ","));
+    String address = node.host.address();
+    return info.absent(address).isPresent() || info.connected(address).findAny().isPresent();
   }
 }

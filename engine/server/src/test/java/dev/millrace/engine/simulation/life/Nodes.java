@@ -12,8 +12,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
-import java.util.regex.Pattern;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /** The servers that hold the data: which of them are present, and in which roles. */
@@ -189,9 +187,9 @@ final class Nodes {
   }
 
   static boolean covers(Info info, Service node) {
-    String covered = "ip=" + Pattern.quote(node.host.address()) + ",.*,left_bytes=\\d{4,},.*";
-    return LongStream.range(0, info.number("absent_replicas"))
-        .anyMatch(i -> info.text("absent_replica" + i).matches(covered));
+    return info.absent(node.host.address())
+        .filter(line -> line.number("left_bytes") >= 1000)
+        .isPresent();
   }
 
   /** How many full syncs the other present nodes have served since they started. */

@@ -2,9 +2,13 @@ package dev.millrace.engine.simulation.scenario;
 
 import dev.millrace.engine.client.Reply;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** A parsed INFO reply. */
 public record Info(Map<String, String> fields) {
@@ -69,8 +73,31 @@ public record Info(Map<String, String> fields) {
   }
 
   boolean listsOnline(Member replica) {
-    String line = "ip=" + replica.address() + ",port=" + Member.PORT + ",state=online";
+    return connected(replica.address())
+        .anyMatch(line -> line.is("port", Member.PORT) && line.is("state", "online"));
+  }
+
+  /** The parsed {@code slaveN} lines of the replicas at this IP address. */
+  public Stream<Info> connected(String address) {
+    return replicas("slave", address);
+  }
+
+  /** The parsed {@code absent_replicaN} line of the replica at this IP address. */
+  public Optional<Info> absent(String address) {
+    return replicas("absent_replica", address).findFirst();
+  }
+
+  private Stream<Info> replicas(String prefix, String address) {
     return fields.entrySet().stream()
-        .anyMatch(field -> field.getKey().startsWith("slave") && field.getValue().startsWith(line));
+        .filter(field -> field.getKey().matches(prefix + "\\d+"))
+        .map(field -> ofLine(field.getValue()))
+        .filter(line -> line.is("ip", address));
+  }
+
+  private static Info ofLine(String line) {
+    return new Info(
+        Arrays.stream(line.split(",", -1))
+            .map(pair -> pair.split("=", 2))
+            .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1])));
   }
 }
