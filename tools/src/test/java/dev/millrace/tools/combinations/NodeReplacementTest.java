@@ -58,6 +58,10 @@ class NodeReplacementTest {
     try (Site site = new Site(new Plan(0, kind, Set.of(feature), List.of()), jvm, root)) {
       site.nodeDirectives.addAll(
           List.of("aof-segment-size 256kb", "aof-compression " + compression));
+      if (kind.isCluster()) {
+        // The Redis has replica-priority 0. A cluster node cannot see that.
+        site.nodeDirectives.add("repl-stock-replicas-promotable no");
+      }
       try {
         replaceAll(site, compression.equals("yes"));
       } catch (AssertionError | RuntimeException e) {
