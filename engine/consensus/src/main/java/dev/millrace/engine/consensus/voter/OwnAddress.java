@@ -84,35 +84,62 @@ final class OwnAddress {
   /**
    * Finds this voter's entry in the list by its port and local address, preferring an address in
    * {@code bind}. Unresolvable names are skipped, because a stopped container has no DNS name.
+   *
+   * <p>Another voter's name can still resolve to an address that this machine has taken over. With
+   * that entry, this voter would vote in the other's name, so it never chooses among several.
+   *
+   * @param announced {@code replica-announce-ip}; if it is a listed host, no other host counts
    */
-  ReplicaOf findIn(List<ReplicaOf> voters, List<Integer> ports) throws IOException {
-    ReplicaOf unbound = null;
+  ReplicaOf findIn(List<ReplicaOf> voters, List<Integer> ports, String announced)
+      throws IOException {
+    List<ReplicaOf> reachable = new ArrayList<>();
+    List<ReplicaOf> unbound = new ArrayList<>();
     List<String> unresolved = new ArrayList<>();
-    for (ReplicaOf voter : voters.stream().filter(each -> ports.contains(each.port())).toList()) {
+    for (ReplicaOf voter : candidates(voters, ports, announced)) {
       try {
         InetAddress address = resolver.resolve(voter.host());
-        if (isLocal(address) && isBound(address)) {
-          return voter;
-        }
-        if (unbound == null && isLocal(address)) {
-          unbound = voter;
+        if (isLocal(address)) {
+          (isBound(address) ? reachable : unbound).add(voter);
         }
       } catch (UnknownHostException e) {
         unresolved.add(voter.host());
       }
     }
-    if (unbound == null) {
+    if (!reachable.isEmpty()) {
+      return theOnly(reachable);
+    }
+    if (unbound.isEmpty()) {
       throw new IOException(
           "consensus-voters does not include this server (port "
               + ports.getFirst()
               + "): add the address at which the other voters reach it"
               + (unresolved.isEmpty() ? "" : "; these names do not resolve: " + unresolved));
     }
+    ReplicaOf self = theOnly(unbound);
     LOG.warn(
         "This voter is listed as {}, but bind does not include that address: other voters cannot"
             + " reach it. Add the address to bind.",
-        unbound.text());
-    return unbound;
+        self.text());
+    return self;
+  }
+
+  private static List<ReplicaOf> candidates(
+      List<ReplicaOf> voters, List<Integer> ports, String announced) {
+    List<ReplicaOf> all = voters.stream().filter(each -> ports.contains(each.port())).toList();
+    List<ReplicaOf> named =
+        all.stream().filter(each -> each.host().equalsIgnoreCase(announced)).toList();
+    return named.isEmpty() ? all : named;
+  }
+
+  private static ReplicaOf theOnly(List<ReplicaOf> local) throws IOException {
+    if (local.size() > 1) {
+      throw new IOException(
+          "several entries of consensus-voters lead to this server: "
+              + local.stream().map(ReplicaOf::text).toList()
+              + ". Set replica-announce-ip to this voter's host, or start it again once DNS has"
+              + " the current addresses");
+    }
+    return local.getFirst();
   }
 
   private boolean isBound(InetAddress address) {

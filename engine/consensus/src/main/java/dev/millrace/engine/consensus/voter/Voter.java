@@ -42,7 +42,8 @@ final class Voter implements RegisterMachine.Listener, AutoCloseable {
         Stream.of(config.network.port.intValue(), config.tls.port.intValue())
             .sorted(Comparator.comparing(port -> port == 0))
             .toList();
-    ReplicaOf self = address.findIn(configured, ports);
+    ReplicaOf self =
+        address.findIn(configured, ports, config.replication.replicaAnnounceIp.value());
     CatchUp catchUp = new CatchUp(config.persistence.directory());
     RaftPortGuard guard =
         new RaftPortGuard(

@@ -9,8 +9,14 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class OwnAddressTest {
+  /** Both names resolve to this machine, as after a pod has taken over another pod's address. */
+  private static final List<ReplicaOf> STALE_NAMES =
+      List.of(new ReplicaOf("voter-0", 7), new ReplicaOf("voter-1", 7));
+
   private static OwnAddress boundTo(String... bind) throws IOException {
     return new OwnAddress(
         List.of(bind),
@@ -18,7 +24,7 @@ class OwnAddressTest {
           if (host.equals("stopped")) {
             throw new UnknownHostException(host);
           }
-          return InetAddress.ofLiteral(host);
+          return InetAddress.ofLiteral(host.startsWith("voter-") ? "127.0.0.1" : host);
         });
   }
 
@@ -40,12 +46,33 @@ class OwnAddressTest {
     ReplicaOf self = new ReplicaOf("127.0.0.2", 7);
     List<ReplicaOf> voters =
         List.of(new ReplicaOf("stopped", 7), new ReplicaOf("127.0.0.1", 7), self);
-    assertThat(boundTo("127.0.0.2").findIn(voters, List.of(0, 7))).isEqualTo(self);
+    assertThat(boundTo("127.0.0.2").findIn(voters, List.of(0, 7), "")).isEqualTo(self);
+  }
+
+  @Test
+  void theAnnouncedHostShouldDecideAmongNamesThatLeadHere() throws IOException {
+    assertThat(boundTo("*").findIn(STALE_NAMES, List.of(7), "Voter-1"))
+        .isEqualTo(STALE_NAMES.getLast());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"*, ''", "*, unlisted", "127.0.0.2, ''"})
+  void shouldNotGuessAmongNamesThatLeadHere(String bind, String announced) {
+    assertThatThrownBy(() -> boundTo(bind).findIn(STALE_NAMES, List.of(7), announced))
+        .hasMessageContainingAll("[voter-0:7, voter-1:7]", "replica-announce-ip");
+  }
+
+  @Test
+  void shouldNotTakeAnotherNameWhileTheAnnouncedOneDoesNotResolve() {
+    List<ReplicaOf> voters = List.of(STALE_NAMES.getFirst(), new ReplicaOf("stopped", 7));
+    assertThatThrownBy(() -> boundTo("*").findIn(voters, List.of(7), "stopped"))
+        .hasMessageContaining("do not resolve: [stopped]");
   }
 
   @Test
   void shouldListUnresolvedHostNamesInTheError() {
-    assertThatThrownBy(() -> boundTo("*").findIn(List.of(new ReplicaOf("stopped", 7)), List.of(7)))
+    assertThatThrownBy(
+            () -> boundTo("*").findIn(List.of(new ReplicaOf("stopped", 7)), List.of(7), ""))
         .hasMessageContaining("do not resolve: [stopped]");
   }
 }
