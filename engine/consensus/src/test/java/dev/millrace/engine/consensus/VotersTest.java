@@ -66,6 +66,29 @@ class VotersTest {
     return new VoterProcess(port, VoterProcess.address(port));
   }
 
+  private static String info(VoterProcess at) {
+    try (RespClient client = at.connect()) {
+      return client.text("INFO", "voter");
+    }
+  }
+
+  @Test
+  void aVoterShouldKeepItsNameIfAnotherEntryLeadsToItToo() throws Exception {
+    int port = ServerProcess.freePort();
+    String own = "localhost:" + port;
+    String both = VoterProcess.address(port) + " " + own;
+    try (VoterProcess voter = new VoterProcess(port, both, "--replica-announce-ip", "localhost")) {
+      assertThat(info(voter)).contains("voter_address:" + own);
+
+      voter.kill();
+      voter.restart();
+      assertThat(info(voter)).contains("voter_address:" + own);
+
+      voter.loseDisk();
+      assertThatThrownBy(voter::restart).hasMessageContaining("several entries");
+    }
+  }
+
   @Test
   void shouldRefuseToAddAVoterThatAlreadyHasRaftState() throws Exception {
     try (VoterProcess ours = singleVoter();

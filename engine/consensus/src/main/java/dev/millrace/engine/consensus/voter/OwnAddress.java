@@ -88,14 +88,18 @@ final class OwnAddress {
    * <p>Another voter's name can still resolve to an address that this machine has taken over. With
    * that entry, this voter would vote in the other's name, so it never chooses among several.
    *
-   * @param announced {@code replica-announce-ip}; if it is a listed host, no other host counts
+   * @param ownNames what this voter is known as; if one of them is a listed host, no later name and
+   *     no other host counts
    */
-  ReplicaOf findIn(List<ReplicaOf> voters, List<Integer> ports, String announced)
+  ReplicaOf findIn(List<ReplicaOf> voters, List<Integer> ports, List<String> ownNames)
       throws IOException {
+    List<ReplicaOf> onOwnPort =
+        voters.stream().filter(each -> ports.contains(each.port())).toList();
+    List<ReplicaOf> named = named(onOwnPort, ownNames);
     List<ReplicaOf> reachable = new ArrayList<>();
     List<ReplicaOf> unbound = new ArrayList<>();
     List<String> unresolved = new ArrayList<>();
-    for (ReplicaOf voter : candidates(voters, ports, announced)) {
+    for (ReplicaOf voter : named.isEmpty() ? onOwnPort : named) {
       try {
         InetAddress address = resolver.resolve(voter.host());
         if (isLocal(address)) {
@@ -107,6 +111,14 @@ final class OwnAddress {
     }
     if (!reachable.isEmpty()) {
       return theOnly(reachable);
+    }
+    if (unbound.isEmpty() && !named.isEmpty()) {
+      throw new IOException(
+          "this voter is "
+              + named.getFirst().text()
+              + ", but that name does not lead to this machine. Start it again once DNS has its"
+              + " current address. To run another voter here, use an empty directory, and its host"
+              + " in replica-announce-ip");
     }
     if (unbound.isEmpty()) {
       throw new IOException(
@@ -123,12 +135,12 @@ final class OwnAddress {
     return self;
   }
 
-  private static List<ReplicaOf> candidates(
-      List<ReplicaOf> voters, List<Integer> ports, String announced) {
-    List<ReplicaOf> all = voters.stream().filter(each -> ports.contains(each.port())).toList();
-    List<ReplicaOf> named =
-        all.stream().filter(each -> each.host().equalsIgnoreCase(announced)).toList();
-    return named.isEmpty() ? all : named;
+  private static List<ReplicaOf> named(List<ReplicaOf> voters, List<String> names) {
+    return names.stream()
+        .map(name -> voters.stream().filter(each -> each.host().equalsIgnoreCase(name)).toList())
+        .filter(entries -> !entries.isEmpty())
+        .findFirst()
+        .orElse(List.of());
   }
 
   private static ReplicaOf theOnly(List<ReplicaOf> local) throws IOException {

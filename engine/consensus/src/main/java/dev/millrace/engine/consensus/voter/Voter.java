@@ -42,8 +42,9 @@ final class Voter implements RegisterMachine.Listener, AutoCloseable {
         Stream.of(config.network.port.intValue(), config.tls.port.intValue())
             .sorted(Comparator.comparing(port -> port == 0))
             .toList();
-    ReplicaOf self =
-        address.findIn(configured, ports, config.replication.replicaAnnounceIp.value());
+    OwnNameFile name = new OwnNameFile(RaftSettings.stateIn(config.persistence.directory()));
+    String announced = config.replication.replicaAnnounceIp.value();
+    ReplicaOf self = address.findIn(configured, ports, List.of(announced, name.read()));
     CatchUp catchUp = new CatchUp(config.persistence.directory());
     RaftPortGuard guard =
         new RaftPortGuard(
@@ -69,6 +70,7 @@ final class Voter implements RegisterMachine.Listener, AutoCloseable {
     RaftVoters raft =
         new RaftVoters(settings, self, running.isEmpty() ? configured : running, machine);
     voters = raft;
+    name.write(self.host());
     RaftProbe probe = new RaftProbe(settings, self);
     DeploymentWatch watch =
         new DeploymentWatch(deployment, deploymentGuard, faults, raft, probe, configured);

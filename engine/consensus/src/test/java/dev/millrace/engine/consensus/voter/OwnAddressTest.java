@@ -11,6 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class OwnAddressTest {
   /** Both names resolve to this machine, as after a pod has taken over another pod's address. */
@@ -46,33 +47,34 @@ class OwnAddressTest {
     ReplicaOf self = new ReplicaOf("127.0.0.2", 7);
     List<ReplicaOf> voters =
         List.of(new ReplicaOf("stopped", 7), new ReplicaOf("127.0.0.1", 7), self);
-    assertThat(boundTo("127.0.0.2").findIn(voters, List.of(0, 7), "")).isEqualTo(self);
+    assertThat(boundTo("127.0.0.2").findIn(voters, List.of(0, 7), List.of())).isEqualTo(self);
   }
 
   @Test
-  void theAnnouncedHostShouldDecideAmongNamesThatLeadHere() throws IOException {
-    assertThat(boundTo("*").findIn(STALE_NAMES, List.of(7), "Voter-1"))
+  void theFirstListedOwnNameShouldDecideAmongNamesThatLeadHere() throws IOException {
+    assertThat(boundTo("*").findIn(STALE_NAMES, List.of(7), List.of("", "Voter-1", "voter-0")))
         .isEqualTo(STALE_NAMES.getLast());
   }
 
   @ParameterizedTest
   @CsvSource({"*, ''", "*, unlisted", "127.0.0.2, ''"})
   void shouldNotGuessAmongNamesThatLeadHere(String bind, String announced) {
-    assertThatThrownBy(() -> boundTo(bind).findIn(STALE_NAMES, List.of(7), announced))
+    assertThatThrownBy(() -> boundTo(bind).findIn(STALE_NAMES, List.of(7), List.of(announced)))
         .hasMessageContainingAll("[voter-0:7, voter-1:7]", "replica-announce-ip");
   }
 
-  @Test
-  void shouldNotTakeAnotherNameWhileTheAnnouncedOneDoesNotResolve() {
-    List<ReplicaOf> voters = List.of(STALE_NAMES.getFirst(), new ReplicaOf("stopped", 7));
-    assertThatThrownBy(() -> boundTo("*").findIn(voters, List.of(7), "stopped"))
-        .hasMessageContaining("do not resolve: [stopped]");
+  @ParameterizedTest
+  @ValueSource(strings = {"stopped", "192.0.2.1"})
+  void shouldNotTakeAnotherNameWhileItsOwnDoesNotLeadHere(String own) {
+    List<ReplicaOf> voters = List.of(STALE_NAMES.getFirst(), new ReplicaOf(own, 7));
+    assertThatThrownBy(() -> boundTo("*").findIn(voters, List.of(7), List.of(own)))
+        .hasMessageStartingWith("this voter is " + own + ":7, but that name does not lead");
   }
 
   @Test
   void shouldListUnresolvedHostNamesInTheError() {
     assertThatThrownBy(
-            () -> boundTo("*").findIn(List.of(new ReplicaOf("stopped", 7)), List.of(7), ""))
+            () -> boundTo("*").findIn(List.of(new ReplicaOf("stopped", 7)), List.of(7), List.of()))
         .hasMessageContaining("do not resolve: [stopped]");
   }
 }
