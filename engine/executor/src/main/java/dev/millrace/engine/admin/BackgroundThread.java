@@ -7,6 +7,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +19,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BackgroundThread implements OffExecutor, AutoCloseable {
   private static final int TASKS_MAX = 64;
+  private static final long CLOSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
+  private final Environment environment;
   private final ExecutorService thread;
   private final Executor callbackExecutor;
 
@@ -28,7 +31,7 @@ public final class BackgroundThread implements OffExecutor, AutoCloseable {
    * @param callbackExecutor runs completion callbacks on the executor thread
    */
   public BackgroundThread(Environment environment, Executor callbackExecutor) {
-
+    this.environment = environment;
     this.callbackExecutor = callbackExecutor;
     this.thread =
         environment.newPool(
@@ -63,9 +66,17 @@ public final class BackgroundThread implements OffExecutor, AutoCloseable {
     callbackExecutor.execute(() -> callback.accept(result, null));
   }
 
-  /** Rejects new tasks; queued tasks still run. */
+  /**
+   * Rejects new tasks, and waits briefly for the queued ones, because the next server may take over
+   * their files. Not on the executor thread.
+   */
   @Override
   public void close() {
     thread.shutdown();
+    try {
+      boolean _ = environment.awaitTermination(thread, CLOSE_NANOS_MAX);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 }

@@ -16,8 +16,8 @@ final class FileJobs {
   private static final Logger LOG = LoggerFactory.getLogger(FileJobs.class);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-  /** A disk that hangs must not keep the server from stopping. */
-  private static final long WAIT_SECONDS_MAX = 10;
+  /** Less than the 5 s without progress after which SHUTDOWN FORCE reports lost writes. */
+  private static final long WAIT_SECONDS_MAX = 3;
 
   private final Environment environment;
   private final AtomicInteger running = new AtomicInteger();
@@ -62,7 +62,7 @@ final class FileJobs {
     while (running.get() > 0) {
       if (environment.nanoTime() - deadline >= 0) {
         LOG.warn(
-            "The disk has not finished within {} s. The next start deletes the temporary files",
+            "Work on temporary files has not ended within {} s. The next start deletes them",
             WAIT_SECONDS_MAX);
         return;
       }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 /** Tests that a server which has stopped no longer works on its files. */
 @Tag("slow")
 class FileJobsTest {
-  private static final String TIMED_OUT = "The disk has not finished";
+  private static final String TIMED_OUT = "Work on temporary files has not ended";
 
   private static List<String> files(SimulatedServer server) {
     try (Stream<Path> files = Files.list(server.directory())) {
@@ -41,7 +41,7 @@ class FileJobsTest {
   @Test
   @Simulated
   void aStopShouldWaitUntilACancelledSaveHasDeletedItsFile() {
-    SimulatedServer server = saving(Duration.ofSeconds(3));
+    SimulatedServer server = saving(Duration.ofSeconds(2));
 
     server.stop();
 
@@ -54,8 +54,9 @@ class FileJobsTest {
   void aDeletionThatHangsShouldNotKeepTheServerFromStopping() {
     SimulatedServer server = saving(Duration.ofHours(1));
 
-    server.stop();
+    server.connect().send("SHUTDOWN", "FORCE");
 
+    server.awaitCleanExit();
     assertThat(server.log()).contains(TIMED_OUT);
   }
 
@@ -67,7 +68,7 @@ class FileJobsTest {
     replica.follow(master);
     replica.stop();
     assertThat(files(master)).contains("appendonlydir-replicas");
-    master.disk.device().delay(Operation.DELETE, Duration.ofMillis(200));
+    master.disk.device().delay(Operation.DELETE, Duration.ofMillis(100));
     long deletions = master.disk.device().count(Operation.DELETE);
 
     // Without save points, the AOF for replicas moves to memory.
