@@ -98,13 +98,7 @@ public final class Storage implements StorageAtShutdown {
             position,
             dumps,
             () -> !config.replication.replicaof.value().isSet());
-    snapshots =
-        new Snapshots(
-            dataset.keyspace,
-            dataset.effects::isSealed,
-            requests,
-            directories.jobs(),
-            () -> SnapshotSettings.options(environment, config.persistence, this::snapshotRate));
+    snapshots = newSnapshots();
     snapshots.libraries(core.scripts().libraries()::sources);
     RdbSaves saves = newSaves(headers);
     replacedDatasets = new ReplacedDatasets(config, snapshots, position, headers);
@@ -170,6 +164,16 @@ public final class Storage implements StorageAtShutdown {
     gate = new ReplyGate(order, store.stream(), lifeCycle::acknowledgeableOffset, core.commit());
     replyDeadline = new ReplyDeadline(order, lifeCycle, snapshots);
     lifeCycle.beforeRestart(replyDeadline::aofReplaced);
+  }
+
+  private Snapshots newSnapshots() {
+    PersistenceSettings settings = core.config().persistence;
+    return new Snapshots(
+        core.dataset().keyspace,
+        core.dataset().effects::isSealed,
+        core.requests(),
+        directories.jobs(),
+        () -> SnapshotSettings.options(environment, settings, this::snapshotRate));
   }
 
   private RdbSaves newSaves(RdbHeaders headers) {
