@@ -26,6 +26,10 @@ is_voter() {
 #   $lib    the directory of the jar      $cache  the server's AOT cache, used if it exists
 #   $voter_cache  the voters' AOT cache; without it they use the server's. The tools' cache lies beside the server's
 launch() {
+  # The JVM refuses to start with an AOT cache beside any of these options.
+  case "${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-} ${MILLRACE_JAVA_OPTS:-}" in
+    *-Xshare:* | *SharedArchiveFile=* | *ClassList*) cache='' voter_cache='' ;;
+  esac
   command=${1:-}
   ! is_voter "$@" || command=voter
   case $command in
@@ -60,7 +64,7 @@ launch() {
         "-Dmillrace.home=${home:-}" ${MILLRACE_JAVA_OPTS:-} -cp "$class_path" dev.millrace.tools.Millrace "$@"
       # A pipe may lead to a pager, which has the terminal to itself.
       [ ! -t 2 ] || [ -p /dev/stdout ] || set -- -Dmillrace.progress=true "$@"
-      cache=${cache%server.aot}tools.aot
+      cache=${cache:+${cache%server.aot}tools.aot}
       ;;
   esac
   [ ! -t 1 ] || set -- -Dmillrace.terminal=true "$@"

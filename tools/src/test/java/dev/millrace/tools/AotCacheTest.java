@@ -106,9 +106,29 @@ class AotCacheTest {
 
   /** Returns the arguments with which the launcher would start Java. */
   private String launch(String command) throws IOException, InterruptedException {
-    String variables = "java=echo flags=. lib=lib cache=server.aot voter_cache=voter.aot; ";
-    assertThat(run(variables + ". \"$0/launch.sh\"; launch " + command)).isZero();
+    return launch("", command);
+  }
+
+  private String launch(String assignment, String command)
+      throws IOException, InterruptedException {
+    String variables = " java=echo flags=. lib=lib cache=server.aot voter_cache=voter.aot; ";
+    assertThat(run(assignment + variables + ". \"$0/launch.sh\"; launch " + command)).isZero();
     return output;
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "JAVA_TOOL_OPTIONS, -Xshare:off",
+    "JDK_JAVA_OPTIONS, -XX:SharedArchiveFile=other.jsa",
+    "MILLRACE_JAVA_OPTS, -XX:DumpLoadedClassList=classes"
+  })
+  void shouldUseNoCacheBesideAnOptionThatJavaRefusesWithOne(String variable, String option)
+      throws Exception {
+    assertThat(run("mkdir -p lib/voter; touch {server,voter,tools}.aot")).isZero();
+    for (String command : List.of("server", "voter", "aof")) {
+      assertThat(launch(command)).contains("-XX:AOTCache");
+      assertThat(launch(variable + "=" + option, command)).doesNotContain(".aot");
+    }
   }
 
   @Test
