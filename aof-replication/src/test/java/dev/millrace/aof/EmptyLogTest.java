@@ -3,6 +3,7 @@ package dev.millrace.aof;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.start.RecoveryOptions;
 import dev.millrace.backlog.ReplicationId;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
@@ -14,12 +15,12 @@ class EmptyLogTest {
     older.writer.finish(0);
     MemoryLedger ledger = older.ledger.reopened();
     ReplicationId former = LogFixture.open(older.store, ledger, LogFixture.OPTIONS).history().id();
-    // Simulate a crash during startup. The old AOF has already been replaced by an empty one, but
-    // the ledger still holds the old replication ID.
+    // All data is lost, but the ledger still holds the old replication ID.
     MemoryStore store = new MemoryStore();
     store.put(new SegmentName(0).fileName(), new byte[0]);
 
-    SegmentedLog log = LogFixture.open(store, ledger.reopened(), LogFixture.OPTIONS);
+    SegmentedLog log =
+        LogRecoveryTest.reopen(store, ledger.reopened().source(), new RecoveryOptions(true, true));
 
     assertThat(log.history().id()).isNotEqualTo(former);
     assertThat(log.history().earlier()).isEmpty();

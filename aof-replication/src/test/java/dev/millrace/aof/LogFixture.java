@@ -20,6 +20,9 @@ import java.util.function.LongSupplier;
  * each write.
  */
 public final class LogFixture {
+  /** Refuses a lost end, so every test of a crash also shows that a master starts by itself. */
+  public static final RecoveryOptions AS_MASTER = new RecoveryOptions(true, false);
+
   public static final LogOptions OPTIONS =
       LogOptions.DEFAULTS.withRetention(Long.MAX_VALUE, Long.MAX_VALUE);
 
@@ -76,7 +79,7 @@ public final class LogFixture {
       throws IOException {
     return SegmentedLog.open(
         options,
-        RecoveryOptions.DEFAULTS,
+        AS_MASTER,
         store,
         ledger.source(),
         new RespScanner(),

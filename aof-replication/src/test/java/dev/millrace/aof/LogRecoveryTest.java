@@ -43,7 +43,7 @@ class LogRecoveryTest {
   }
 
   private static SegmentedLog reopen(MemoryStore store, Ledger.Source ledgers) throws IOException {
-    return reopen(store, ledgers, RecoveryOptions.DEFAULTS);
+    return reopen(store, ledgers, LogFixture.AS_MASTER);
   }
 
   static SegmentedLog reopen(MemoryStore store, Ledger.Source ledgers, RecoveryOptions terms)

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the recovery of an AOF whose fsynced end is missing. */
 @Tag("slow")
 class LostEndTest {
-  private static final RecoveryOptions REJECT_TRUNCATED = new RecoveryOptions(true, false);
+  private static final RecoveryOptions ACCEPTING = new RecoveryOptions(true, true);
 
   private final TestStream stream = new TestStream(1);
 
@@ -57,23 +57,14 @@ class LostEndTest {
   }
 
   @Test
-  void aMasterShouldStartWithoutItsLastSegmentOnlyAfterATruncation() throws IOException {
-    RecoveryOptions asMaster = new RecoveryOptions(true, true, false);
+  void shouldNeedOneTruncationIfTheSegmentBeforeAMissingOneIsCutShort() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
-    long start = fixture.log.segments().get(2).range().start();
+    SegmentInfo middle = fixture.log.segments().get(1);
     MemoryStore store = fixture.store.copy();
     store.delete(fixture.lastSegment());
-    assertThatThrownBy(() -> reopen(store, fixture.ledger.reopened().source(), asMaster))
-        .isInstanceOf(LogDamagedException.class)
-        .hasMessageContaining("millrace aof truncate /memory " + start);
-
-    MemoryLedger ledger = fixture.ledger.reopened();
-    LogTruncation.truncate(
-        LogFixture.OPTIONS, store, ledger.source(), new RespScanner(), () -> 0, start);
-
-    SegmentedLog log = reopen(store, ledger.reopened().source(), asMaster);
-    assertThat(LogFixture.replayed(log, 0)).isEqualTo(stream.bytes(0, start));
+    store.put(middle.name().fileName(), Arrays.copyOf(store.get(middle.name().fileName()), 50));
+    expectLostEnd(fixture, store, stream.boundaryBefore(middle.range().start() + 50));
   }
 
   @Test
@@ -97,21 +88,26 @@ class LostEndTest {
     return Arrays.copyOf(Arrays.copyOf(whole, from), whole.length);
   }
 
-  /** Asserts that a truncated AOF loads only with aof-load-truncated yes, and logs a warning. */
+  /** A master starts only after the truncation that it names. A server with a master warns. */
   private void expectLostEnd(LogFixture fixture, MemoryStore store, long expected)
       throws IOException {
     String when = "an end at " + expected;
-    assertThatThrownBy(
-            () -> reopen(store.copy(), fixture.ledger.reopened().source(), REJECT_TRUNCATED))
+    MemoryStore ofMaster = store.copy();
+    assertThatThrownBy(() -> reopen(ofMaster, fixture.ledger.reopened()))
         .as(when)
         .isInstanceOf(LogDamagedException.class)
-        .hasMessageContaining("aof-load-truncated is no");
+        .hasMessageContaining("`millrace aof truncate /memory " + expected + "`");
+    MemoryLedger truncated = fixture.ledger.reopened();
+    LogTruncation.truncate(
+        LogFixture.OPTIONS, ofMaster, truncated.source(), new RespScanner(), () -> 0, expected);
+    assertThat(LogFixture.replayed(reopen(ofMaster, truncated.reopened()), 0))
+        .isEqualTo(stream.bytes(0, expected));
+
     MemoryLedger ledger = fixture.ledger.reopened();
-    SegmentedLog log = reopen(store, ledger);
+    SegmentedLog log = reopen(store, ledger.source(), ACCEPTING);
     assertThat(log.recovery().end()).as(when).isEqualTo(expected);
     assertThat(LogFixture.replayed(log, 0)).isEqualTo(stream.bytes(0, expected));
-    assertThat(log.recovery().report())
-        .anyMatch(line -> line.contains("aof-load-truncated is yes"));
+    assertThat(log.recovery().report()).anyMatch(line -> line.contains("loading the rest"));
     assertThat(log.history().validUpTo(fixture.log.history().id())).isEqualTo(expected);
     // New writes reuse the truncated offsets. They must not be checked against the old checksums.
     LogFixture next = new LogFixture(store.copy(), ledger.reopened(), LogFixture.OPTIONS);

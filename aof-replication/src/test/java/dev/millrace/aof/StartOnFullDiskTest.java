@@ -7,6 +7,7 @@ import static dev.millrace.aof.LogRecoveryTest.reopen;
 import static dev.millrace.aof.LogRecoveryTest.sealWithoutSuccessor;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.aof.start.RecoveryOptions;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -32,7 +33,9 @@ class StartOnFullDiskTest {
       assertOpensOnFullDisk(fixture.store.copy(), fixture.ledger.reopened());
       byte[] torn = fixture.store.get(last);
       fixture.store.put(last, Arrays.copyOf(torn, torn.length - 1));
-      assertOpensOnFullDisk(fixture.store.copy(), fixture.ledger.reopened());
+      // That may cut into fsynced data, which a master refuses.
+      assertOpensOnFullDisk(
+          fixture.store.copy(), fixture.ledger.reopened(), new RecoveryOptions(true, true));
     }
   }
 
@@ -50,12 +53,17 @@ class StartOnFullDiskTest {
     }
   }
 
+  private static void assertOpensOnFullDisk(MemoryStore store, MemoryLedger first)
+      throws IOException {
+    assertOpensOnFullDisk(store, first, LogFixture.AS_MASTER);
+  }
+
   /**
    * Checks that two startups in a row succeed on a full disk, and that writes work again once space
    * is available.
    */
-  private static void assertOpensOnFullDisk(MemoryStore store, MemoryLedger first)
-      throws IOException {
+  private static void assertOpensOnFullDisk(
+      MemoryStore store, MemoryLedger first, RecoveryOptions terms) throws IOException {
     MemoryLedger ledger = first;
     // Startup deletes a leftover temporary manifest, which frees disk space. Delete that file now,
     // so that the disk stays full.
@@ -64,7 +72,7 @@ class StartOnFullDiskTest {
     long end = -1;
     for (int start = 0; start < 2; start++) {
       ledger.full = true;
-      SegmentedLog log = reopen(store, ledger);
+      SegmentedLog log = reopen(store, ledger.source(), terms);
       assertThat(end).isIn(-1L, log.recovery().end());
       end = log.recovery().end();
       ledger = ledger.reopened();

@@ -6,6 +6,7 @@ import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.format.StreamScanner;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -63,6 +64,16 @@ public record LostTail(List<SegmentName> missing, List<SegmentName> empty) {
   public SegmentName first() {
     SegmentName first = missing.isEmpty() ? empty.getFirst() : missing.getFirst();
     return !empty.isEmpty() && empty.getFirst().compareTo(first) < 0 ? empty.getFirst() : first;
+  }
+
+  /** Where the last whole command before the lost segments ends. */
+  public long keptEnd(SegmentStore store, StreamScanner scanner) throws IOException {
+    long lostFrom = first().startOffset();
+    List<SegmentName> before =
+        LogFiles.list(store).segments().stream().filter(n -> n.startOffset() < lostFrom).toList();
+    return before.isEmpty()
+        ? lostFrom
+        : LogTruncation.wholeCommandsEnd(store, before.getLast(), scanner, lostFrom);
   }
 
   /** Returns the manifest without the lost segments. */

@@ -52,7 +52,7 @@ import org.slf4j.LoggerFactory;
  * base, and the ledger may lack records. A replacement of the AOF may be half finished.
  *
  * <p>Any other problem aborts startup, which prints the location and a repair command. As an
- * exception, {@link RecoveryOptions#loadTruncated} tolerates losing fsynced data at the AOF's end.
+ * exception, {@link RecoveryOptions#acceptsLostEnd} tolerates losing fsynced data at the AOF's end.
  *
  * <p>The segments are read once, while the ledger opens on its own thread; only the checksum
  * comparison waits for the ledger. Owned by: the thread that starts the server.
@@ -277,7 +277,7 @@ public final class LogRecovery {
     boolean clean = !ledgerLost && state.cleanStop() == end && end == last.fileEnd();
     ids().forkAtCleanStop(end);
     if (end < state.durable()) {
-      requireLoadTruncated(last.name(), end, state.describeLostTail(end));
+      acceptLostEnd(last.name(), end, state.describeLostTail(end));
     }
     if (end < last.fileEnd() || end < state.durable() || state.hasChecksumPast(end)) {
       truncateTail(last, end);
@@ -338,18 +338,8 @@ public final class LogRecovery {
    */
   private @Nullable Manifest withoutLost(LostTail lost, @Nullable Manifest listed)
       throws IOException {
-    String problem = "the end of the AOF is lost: " + lost;
-    if (!lost.missing().isEmpty() && !terms.loadIncomplete()) {
-      throw new LogDamagedException(
-          lost.missing().getFirst().fileName(),
-          lost.first().startOffset(),
-          problem + " (put them back; the repair discards their writes),",
-          "millrace aof truncate "
-              + ShellWord.of(store.directory())
-              + " "
-              + lost.first().startOffset());
-    }
-    requireLoadTruncated(lost.first(), lost.first().startOffset(), problem);
+    acceptLostEnd(
+        lost.first(), lost.keptEnd(store, scanner), "the end of the AOF is lost: " + lost);
     for (SegmentName name : lost.empty()) {
       store.delete(name.fileName());
     }
@@ -360,17 +350,17 @@ public final class LogRecovery {
     return shorter;
   }
 
-  private void requireLoadTruncated(SegmentName where, long end, String problem)
+  private void acceptLostEnd(SegmentName where, long end, String problem)
       throws LogDamagedException {
-    if (!terms.loadTruncated()) {
+    if (!terms.acceptsLostEnd()) {
       throw new LogDamagedException(
           where.fileName(),
           end,
-          problem + ", and aof-load-truncated is no,",
+          problem + " (copy the AOF again if you can; the repair accepts the loss),",
           "millrace aof truncate " + ShellWord.of(store.directory()) + " " + end);
     }
     tailLost = true;
-    report.add(problem + "; loading the rest because aof-load-truncated is yes");
+    report.add(problem + "; loading the rest");
   }
 
   private RecoveredIds ids() {

@@ -1,6 +1,7 @@
 package dev.millrace.engine.pipeline;
 
 import dev.millrace.engine.memory.Memory;
+import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.util.stream.Stream;
 
@@ -18,6 +19,16 @@ public final class NeutralCommands {
   private static final int CRLF_BYTES = 2;
 
   private NeutralCommands() {}
+
+  /** As {@link #areAll(long, long)}, for a mapped file. */
+  public static boolean areAll(MemorySegment commands) {
+    Memory.adopt(commands.address(), commands.byteSize());
+    try {
+      return areAll(commands.address(), commands.byteSize());
+    } finally {
+      Memory.disown(commands.address());
+    }
+  }
 
   /** Whether these bytes are whole RESP commands, none of which changes the dataset. */
   public static boolean areAll(long address, long bytes) {

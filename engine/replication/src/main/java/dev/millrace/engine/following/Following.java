@@ -70,6 +70,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The entry point of this package: the server's role, and the replica side of replication.
@@ -77,6 +79,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread, unless noted otherwise.
  */
 public final class Following implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Following.class);
+
   /**
    * Hooks into other packages for role and dataset changes.
    *
@@ -377,6 +381,14 @@ public final class Following implements AutoCloseable {
     }
     if (isReplica) {
       role.follow(role.master());
+    } else if (log != null && offset < log.writtenOffset()) {
+      LOG.warn(
+          "Completing the promotion of a delayed replica at its limit, offset {}. The writes up to"
+              + " offset {} are discarded",
+          offset,
+          log.writtenOffset());
+      core.condition().diverged();
+      ownership.becomeMaster();
     } else if (core.dataset().keyspace.hasLocalWrites()) {
       // This server was a writable replica and is now starting as a master. The writes that clients
       // made on it are not in its replication stream, so it needs a new replication history.

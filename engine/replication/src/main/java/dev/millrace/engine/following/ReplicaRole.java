@@ -144,7 +144,7 @@ final class ReplicaRole implements Role {
     }
 
     endLink();
-    position.endDelay();
+    position.promote();
 
     settings.replicaof.value(ReplicaOf.NO_ONE);
     stream.becomeMaster();

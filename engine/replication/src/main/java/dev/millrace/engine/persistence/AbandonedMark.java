@@ -7,6 +7,7 @@ import dev.millrace.engine.config.PersistenceSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -14,10 +15,17 @@ import org.slf4j.LoggerFactory;
  * The AOF's file {@code ledger/abandoned}. It tells the next start that a server has stopped
  * relying on this AOF, although the AOF may go on growing for replicas.
  *
+ * <p>A failing volume may refuse that file. So a dump says in an aux field if it was saved in place
+ * of an AOF that may lack the mark, or beside one that was in use.
+ *
  * <p>Owned by: executor thread. The static methods do I/O.
  */
 public final class AbandonedMark {
   private static final Logger LOG = LoggerFactory.getLogger(AbandonedMark.class);
+
+  private static final String AUX = "millrace-aof";
+  private static final String ABANDONED = "abandoned";
+  private static final String IN_USE = "in-use";
 
   private enum State {
     UNMARKED,
@@ -32,11 +40,37 @@ public final class AbandonedMark {
   private final BackgroundThread thread;
   private State state = State.UNMARKED;
   private volatile boolean hasHadAof;
+  private boolean hasIgnoredUnmarkedAof;
 
   AbandonedMark(PersistenceSettings settings, AofLifeCycle lifeCycle, BackgroundThread thread) {
     this.settings = settings;
     this.lifeCycle = lifeCycle;
     this.thread = thread;
+  }
+
+  /** Called by a start with {@code appendonly no}, after it has tried to mark the AOF. Does I/O. */
+  public void startedWithoutAof() {
+    Path directory = settings.logDirectory();
+    hasIgnoredUnmarkedAof = Files.isDirectory(directory) && !isIn(directory);
+  }
+
+  /** What a dump that is saved now says about the AOF. */
+  Map<String, String> auxFields() {
+    if (lifeCycle.isReadAtStart()) {
+      return Map.of(AUX, lifeCycle.hasFailed() ? ABANDONED : IN_USE);
+    }
+    boolean mayLackMark = isWanted() ? state != State.MARKED : hasIgnoredUnmarkedAof;
+    return mayLackMark ? Map.of(AUX, ABANDONED) : Map.of();
+  }
+
+  /** Whether the dump with these aux fields was saved in place of an AOF. */
+  public static boolean isIn(Map<String, String> dumpAux) {
+    return ABANDONED.equals(dumpAux.get(AUX));
+  }
+
+  /** Whether the dump with these aux fields was saved beside an AOF that was in use. */
+  public static boolean isDeniedBy(Map<String, String> dumpAux) {
+    return IN_USE.equals(dumpAux.get(AUX));
   }
 
   /** Makes the mark follow {@code appendonly}. A later call retries a change that has failed. */

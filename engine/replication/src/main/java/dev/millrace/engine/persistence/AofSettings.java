@@ -69,9 +69,8 @@ public final class AofSettings {
       throws IOException {
     return SegmentedLog.open(
         options(environment, config.persistence),
-        new RecoveryOptions(
-            !config.replication.replicaof.value().isSet(),
-            config.persistence.aofLoadTruncated.value()),
+        // No start serves what this finds.
+        new RecoveryOptions(!config.replication.replicaof.value().isSet(), true),
         directory,
         new UnitScanner(),
         environment::currentTimeMillis,

@@ -1,6 +1,5 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -25,10 +24,5 @@ public record DumpIdentity(String fingerprint, @Nullable ReplicationId id, long 
         UUID.nameUUIDFromBytes(fields).toString(),
         ReplicationId.tryParse(aux.getOrDefault("repl-id", "")),
         offset.matches("\\d{1,18}") ? Long.parseLong(offset) : 0);
-  }
-
-  /** Whether the dump was saved at a point of this history. */
-  public boolean isIn(ReplicationHistory history) {
-    return id != null && history.validUpTo(id) >= offset;
   }
 }

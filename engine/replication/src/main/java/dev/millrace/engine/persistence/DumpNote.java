@@ -1,6 +1,7 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.files.FileErrors;
+import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.files.WholeFile;
 import dev.millrace.aof.ledger.LedgerFiles;
 import dev.millrace.backlog.ReplicationId;
@@ -11,53 +12,81 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The AOF's file {@code ledger/dump}, which names the RDB file that was last saved or loaded while
- * that AOF was in use. A line holds a fingerprint, a replication ID, an offset and the file's name.
+ * that AOF was in use, and a foreign one that has taken its place. A line holds a fingerprint, a
+ * replication ID, an offset and the file's name.
  *
  * <pre>
- * 1. write and fsync the new and the former dump   crash: the note names whichever is in place
+ * 1. write and fsync the new and the former dumps  crash: the note names whichever is in place
  * 2. the save renames its file
- * 3. cut off the former dump                       crash: the next start does it
+ * 3. cut off the former dumps                      crash: the next start does it
  * </pre>
  *
  * <p>A note that cannot be written is deleted, so it never lacks the latest dump. A server that
  * does not use the AOF notes nothing, because its dump may have writes that the AOF lacks.
  *
- * <p>Owned by: the owner of {@link ForeignDumps}.
+ * <p>Guarded by: the lock of {@link ForeignDumps}.
  */
-public record DumpNote(
-    PersistenceSettings settings, LogDirectories directories, BooleanSupplier isAofLeft) {
+public final class DumpNote {
   private static final Logger LOG = LoggerFactory.getLogger(DumpNote.class);
-  private static final Pattern LINE = Pattern.compile("(\\S+) (\\S+) (\\d{1,18}) (.+)");
+  private static final String FOREIGN = "foreign:";
+  private static final Pattern LINE =
+      Pattern.compile("(" + FOREIGN + ")?(\\S+) (\\S+) (\\d{1,18}) (.+)");
 
-  /** The dumps that are noted under the name of {@code file}, the newest first. */
+  private final PersistenceSettings settings;
+  private final LogDirectories directories;
+  private final BooleanSupplier isAofLeft;
+  private boolean hasFailed;
+
+  DumpNote(PersistenceSettings settings, LogDirectories directories, BooleanSupplier isAofLeft) {
+    this.settings = settings;
+    this.directories = directories;
+    this.isAofLeft = isAofLeft;
+  }
+
+  /** The server's own dumps that are noted under the name of {@code file}, the newest first. */
   List<DumpIdentity> read(Path file) {
     return read(settings.logDirectory(), file);
   }
 
   /** As {@link #read(Path)}, for the AOF in any directory. */
   public static List<DumpIdentity> read(Path logDirectory, Path file) {
-    List<DumpIdentity> noted = new ArrayList<>();
-    for (String line : text(pathIn(logDirectory)).lines().toList()) {
-      Matcher words = LINE.matcher(line);
-      if (words.matches() && words.group(4).equals(String.valueOf(file.getFileName()))) {
-        noted.add(
-            new DumpIdentity(
-                words.group(1),
-                ReplicationId.tryParse(words.group(2)),
-                Long.parseLong(words.group(3))));
-      }
-    }
-    return noted;
+    return lines(logDirectory, file)
+        .filter(words -> words.group(1) == null)
+        .map(DumpNote::identity)
+        .toList();
+  }
+
+  /** As {@link #read(Path, Path)}, and also a foreign dump. */
+  public static List<DumpIdentity> readAll(Path logDirectory, Path file) {
+    return lines(logDirectory, file).map(DumpNote::identity).toList();
+  }
+
+  private static Stream<Matcher> lines(Path logDirectory, Path file) {
+    String name = String.valueOf(file.getFileName());
+    return text(pathIn(logDirectory))
+        .lines()
+        .map(LINE::matcher)
+        .filter(words -> words.matches() && words.group(5).equals(name));
+  }
+
+  private static DumpIdentity identity(Matcher words) {
+    return new DumpIdentity(
+        words.group(2), ReplicationId.tryParse(words.group(3)), Long.parseLong(words.group(4)));
+  }
+
+  /** Whether the last write has succeeded, and its file is still there. */
+  boolean isInPlace() {
+    return !hasFailed && Files.exists(path());
   }
 
   /** Whether an earlier release has noted this dump, as it does for one without a history. */
@@ -65,13 +94,19 @@ public record DumpNote(
     return text(oldNote()).strip().equals(dump.fingerprint());
   }
 
-  void write(Path file, DumpIdentity latest) {
-    write(line(file, latest));
+  /** Notes the latest dump, and {@code present} if that is another one. */
+  void write(Path file, DumpIdentity latest, DumpIdentity present) {
+    write(lines(file, latest, present));
   }
 
   /** Call before a save renames its file. */
-  void announce(Path file, DumpIdentity next, DumpIdentity former) {
-    write(line(file, next) + line(file, former));
+  void announce(Path file, DumpIdentity next, DumpIdentity former, DumpIdentity present) {
+    write(line(file, next) + lines(file, former, present));
+  }
+
+  private static String lines(Path file, DumpIdentity own, DumpIdentity present) {
+    boolean isForeign = !present.equals(own) && !present.equals(DumpIdentity.NONE);
+    return line(file, own) + (isForeign ? FOREIGN + line(file, present) : "");
   }
 
   /** Call after a save has renamed its file. */
@@ -88,19 +123,26 @@ public record DumpNote(
 
   private void write(String lines) {
     Path note = path();
-    if (!isKept() || lines.equals(text(path()))) {
+    if (!isKept()) {
       return;
     }
     Path temporary = note.resolveSibling(note.getFileName() + ".tmp");
     try {
-      Files.createDirectories(WholeFile.directoryOf(note));
-      WholeFile.write(note, temporary, lines.getBytes(StandardCharsets.UTF_8));
-      delete(oldNote());
+      if (!lines.equals(text(note))) {
+        Files.createDirectories(WholeFile.directoryOf(note));
+        WholeFile.write(note, temporary, lines.getBytes(StandardCharsets.UTF_8));
+        delete(oldNote());
+      }
+      hasFailed = false;
     } catch (IOException e) {
-      LOG.warn(
-          "Cannot write {}, so the next start may not notice an earlier dump that was put back: {}",
-          note,
-          FileErrors.of(e));
+      if (!hasFailed) {
+        LOG.warn(
+            "Cannot write {}, so the next start may not notice an earlier dump that was put back:"
+                + " {}",
+            note,
+            FileErrors.of(e));
+      }
+      hasFailed = true;
       delete(note);
       delete(temporary);
     }
@@ -114,9 +156,11 @@ public record DumpNote(
 
   private static void delete(Path file) {
     try {
-      Files.deleteIfExists(file);
+      if (Files.deleteIfExists(file)) {
+        FileSegmentStore.syncDirectory(WholeFile.directoryOf(file));
+      }
     } catch (IOException e) {
-      LOG.warn("Cannot delete {}: {}", file, FileErrors.of(e));
+      LOG.debug("Cannot delete {}: {}", file, FileErrors.of(e));
     }
   }
 
@@ -124,7 +168,7 @@ public record DumpNote(
     try {
       return new String(WholeFile.readIfExists(note), StandardCharsets.UTF_8);
     } catch (IOException e) {
-      LOG.warn("Cannot read {}: {}", note, FileErrors.of(e));
+      LOG.debug("Cannot read {}: {}", note, FileErrors.of(e));
       return "";
     }
   }

@@ -1,5 +1,7 @@
 package dev.millrace.engine.persistence;
 
+import dev.millrace.aof.files.FileSegmentStore;
+import dev.millrace.aof.files.FileStamp;
 import dev.millrace.aof.files.WholeFile;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
@@ -12,7 +14,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -26,7 +31,11 @@ import org.slf4j.LoggerFactory;
  * not note their saves, and a new or restored AOF has no note. Then a dump counts as the latest
  * only if the base names it.
  *
- * <p>Owned by: the executor thread during the start, and then the snapshot thread.
+ * <p>The note also names a foreign dump that was there while the server ran, such as that of a
+ * backup job. The next start then knows that it was not put back.
+ *
+ * <p>Owned by: the executor thread during the start. Afterwards a lock keeps {@link #replace} and
+ * {@link #notePresent} apart, which the executor never calls.
  */
 public final class ForeignDumps {
   private static final Logger LOG = LoggerFactory.getLogger(ForeignDumps.class);
@@ -45,8 +54,12 @@ public final class ForeignDumps {
   private final Environment environment;
   private final Config config;
   private final DumpNote note;
+  private final Lock lock = new ReentrantLock();
   private int renames;
   private volatile boolean hasDump;
+
+  /** The RDB file as the note last saw it; null if there was none. */
+  private @Nullable FileStamp notedStamp;
 
   /** The dump that was last loaded or saved. The executor reads it too. */
   private volatile DumpIdentity latest = DumpIdentity.NONE;
@@ -67,7 +80,8 @@ public final class ForeignDumps {
   /** Records that the start loads the file, or finds that there is none. */
   public void own(Path file) {
     Map<String, String> aux = auxOf(file);
-    hasDump = Files.isRegularFile(file);
+    // The next start with the same configuration needs a dump, even if the AOF is turned on.
+    hasDump = Files.isRegularFile(file) || !config.persistence.appendonly.value();
     latestFile = file;
     // The latest dump may only have been moved away for a while.
     latest =
@@ -76,15 +90,29 @@ public final class ForeignDumps {
             : DumpIdentity.of(aux);
   }
 
-  /** Records in the AOF what the start has found. */
-  public void noteLatest() {
-    // A note of no dump would tell the next start that the foreign one was brought since.
-    if (!hasDump || !latest.equals(DumpIdentity.NONE)) {
-      note.write(config.persistence.rdbFile(), latest);
+  /** Records in the AOF which dump is in the directory now. Reads that only if it has changed. */
+  public void notePresent() throws IOException {
+    lock.lock();
+    try {
+      Path file = config.persistence.rdbFile();
+      FileStamp stamp =
+          FileSegmentStore.existing(WholeFile.directoryOf(file))
+              .stamp(String.valueOf(file.getFileName()));
+      if (!Objects.equals(stamp, notedStamp) || !note.isInPlace()) {
+        Map<String, String> aux = auxOf(file);
+        hasDump |= aux != null;
+        note.write(file, latest, aux == null ? DumpIdentity.NONE : DumpIdentity.of(aux));
+        // A file that could not be read is tried again.
+        notedStamp = aux == null ? null : stamp;
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
-  /** Whether the start has found an RDB file, or one was saved since. Any thread. */
+  /**
+   * Whether there is an RDB file to keep current, or the server started without an AOF. Any thread.
+   */
   boolean hasDump() {
     return hasDump;
   }
@@ -127,6 +155,16 @@ public final class ForeignDumps {
 
   /** Puts a saved file into place. */
   void replace(Path file, Path temporary, ReplicationHistory history) throws IOException {
+    lock.lock();
+    try {
+      replaceLocked(file, temporary, history);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void replaceLocked(Path file, Path temporary, ReplicationHistory history)
+      throws IOException {
     DumpIdentity saved = DumpIdentity.of(RdbAux.of(temporary, config));
     Map<String, String> aux = auxOf(file);
     DumpIdentity former = latest;
@@ -135,7 +173,7 @@ public final class ForeignDumps {
     } else if (hasData(file)) {
       setAside(file);
     }
-    note.announce(file, saved, former);
+    note.announce(file, saved, former, aux == null ? DumpIdentity.NONE : DumpIdentity.of(aux));
     try {
       WholeFile.replace(file, temporary);
     } finally {
@@ -192,10 +230,6 @@ public final class ForeignDumps {
   }
 
   private @Nullable Map<String, String> auxOf(Path file) {
-    try {
-      return Files.isRegularFile(file) ? RdbAux.of(file, config) : null;
-    } catch (IOException unreadable) {
-      return null;
-    }
+    return RdbAux.ifReadable(file, config);
   }
 }

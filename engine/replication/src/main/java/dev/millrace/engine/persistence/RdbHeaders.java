@@ -37,7 +37,7 @@ final class RdbHeaders {
 
   /** The header of an AOF base at {@code offset}. */
   RdbHeader ofBase(long offset) {
-    return header(pointAt(offset), true);
+    return header(pointAt(offset), true, Map.of());
   }
 
   /**
@@ -46,7 +46,12 @@ final class RdbHeaders {
    * replication from that offset with the wrong data (law L5).
    */
   RdbHeader ofFile(long offset) {
-    return header(position.mayBeSaved() ? pointAt(offset) : null, false);
+    return ofFile(offset, Map.of());
+  }
+
+  /** As {@link #ofFile(long)}, with more aux fields. */
+  RdbHeader ofFile(long offset, Map<String, String> more) {
+    return header(position.mayBeSaved() ? pointAt(offset) : null, false, more);
   }
 
   private RdbHeader.ReplicationPoint pointAt(long offset) {
@@ -60,7 +65,8 @@ final class RdbHeaders {
         keyspace.hasLocalWrites());
   }
 
-  private RdbHeader header(RdbHeader.@Nullable ReplicationPoint point, boolean isBase) {
+  private RdbHeader header(
+      RdbHeader.@Nullable ReplicationPoint point, boolean isBase, Map<String, String> more) {
     if (isMaster.getAsBoolean()) {
       // A replica that loads this file has all of its master's data, whatever was once skipped.
       keyspace.skipped().accept();
@@ -68,6 +74,7 @@ final class RdbHeaders {
     Map<String, String> auxFields = keyspace.skipped().auxFields();
     auxFields.putAll(keyspace.sourceFacts().auxFields());
     auxFields.putAll(dumps.auxFields());
+    auxFields.putAll(more);
     if (!keyspace.shardState().slotRecord().isEmpty()) {
       auxFields.put(RdbHeader.SLOT_RECORD, keyspace.shardState().slotRecord());
     }

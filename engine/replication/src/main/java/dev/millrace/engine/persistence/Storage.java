@@ -63,6 +63,7 @@ public final class Storage implements StorageAtShutdown {
   private final WriteTimes writeTimes;
   private final ReplacedDatasets replacedDatasets;
   private final ForeignDumps dumps;
+  private final DumpWatch dumpWatch;
   private final AbandonedMark abandoned;
   private final WritePeak peak = new WritePeak();
 
@@ -145,6 +146,7 @@ public final class Storage implements StorageAtShutdown {
             dataset.call, dataset.clock, snapshots, saves, saveRequests, baseRequests, bases);
     checker = new BackgroundThread(environment, requests::submit);
     abandoned = new AbandonedMark(config.persistence, lifeCycle, checker);
+    dumpWatch = new DumpWatch(dumps, lifeCycle, checker);
     repair =
         new LogRepair(
             aof, baseRequests, checker, position::offset, config.persistence.aofScrubRate::value);
@@ -181,7 +183,7 @@ public final class Storage implements StorageAtShutdown {
     return new RdbSaves(
         snapshots,
         core.config().persistence::rdbFile,
-        () -> headers.ofFile(position.offset()),
+        () -> headers.ofFile(position.offset(), abandonedMark().auxFields()),
         dumps,
         position::history,
         core.startedMillis(),
@@ -215,7 +217,7 @@ public final class Storage implements StorageAtShutdown {
     return directories;
   }
 
-  AbandonedMark abandonedMark() {
+  public AbandonedMark abandonedMark() {
     return abandoned;
   }
 
@@ -332,7 +334,8 @@ public final class Storage implements StorageAtShutdown {
 
   @Override
   public boolean isCheckAwaited() {
-    return repair.isCheckAwaited();
+    boolean isAofAwaited = repair.isCheckAwaited();
+    return dumpWatch.isCheckAwaited() || isAofAwaited;
   }
 
   @Override
@@ -343,6 +346,7 @@ public final class Storage implements StorageAtShutdown {
   @Override
   public void resetFinalCheck() {
     repair.resetFinalCheck();
+    dumpWatch.resetFinalCheck();
     lastBase.reset();
   }
 
@@ -471,6 +475,7 @@ public final class Storage implements StorageAtShutdown {
     return nowMillis -> {
       abandoned.update();
       if (!core.shutdown().isInProgress() && !core.loading().isInProgress()) {
+        dumpWatch.tick();
         repair.tick(nowMillis);
         compression.tick(nowMillis);
         boolean hasAof = settings.appendonly.value();

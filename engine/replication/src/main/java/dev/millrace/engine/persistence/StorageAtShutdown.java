@@ -13,7 +13,7 @@ public interface StorageAtShutdown {
   /** Whether a restart would load the AOF. False until the first base snapshot is written. */
   boolean isComplete();
 
-  /** Whether the start has found an RDB file, or one was saved since. */
+  /** Whether there is an RDB file to keep current, or the server started without an AOF. */
   boolean hasDump();
 
   /** Whether the AOF has failed, so that even what was written to it may be lost. */
@@ -22,7 +22,10 @@ public interface StorageAtShutdown {
   /** Bytes of writes that exist only in memory, because the disk is full or has failed. */
   long unwritableBytes();
 
-  /** Starts a background check of the AOF's files, and returns true until it has finished. */
+  /**
+   * Starts a background check of the AOF's files and the dump, and returns true until it has
+   * finished.
+   */
   boolean isCheckAwaited();
 
   /**

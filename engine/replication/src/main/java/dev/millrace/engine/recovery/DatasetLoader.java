@@ -76,9 +76,7 @@ public final class DatasetLoader {
   /**
    * Loads the newest base snapshot of {@code log} and replays the AOF up to offset {@code to}.
    *
-   * <p>The AOF may hold commands with unsupported arguments, because earlier releases stored them
-   * as received from their master. Such commands are skipped with a warning, because a server must
-   * always be able to load its own AOF.
+   * <p>{@link LogReplay.Origin} says what happens to a write that cannot be executed.
    *
    * @return the database selected at {@code to}
    */
@@ -96,14 +94,15 @@ public final class DatasetLoader {
     return rebuild(log, from, to, false);
   }
 
-  private int rebuild(SegmentedLog log, @Nullable BaseInfo from, long to, boolean skipUnsupported)
+  private int rebuild(SegmentedLog log, @Nullable BaseInfo from, long to, boolean isOwn)
       throws IOException {
     long started = environment.nanoTime();
     return replay(
         commands,
         replay -> {
-          if (skipUnsupported) {
-            replay.readAs(LogReplay.Origin.OWN);
+          if (isOwn) {
+            boolean isReplica = config.replication.replicaof.value().isSet();
+            replay.readAs(isReplica ? LogReplay.Origin.REPLICA : LogReplay.Origin.MASTER);
           }
           long keys = 0;
           long baseBytes = from == null ? 0 : from.bytes();
@@ -128,7 +127,7 @@ public final class DatasetLoader {
           replay.timesFrom(
               log.isInMemory() ? ReplayTimes.NONE : new WriteTimesFile(log.directory()));
           log.replay(from == null ? log.held().start() : from.offset(), to, replay);
-          if (skipUnsupported) {
+          if (isOwn) {
             log.stockBarrier().misreadAt(replay.misreadOffset());
           }
           if (replay.skipped() > 0) {

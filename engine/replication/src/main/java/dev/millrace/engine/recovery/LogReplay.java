@@ -43,6 +43,8 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
 
   private static final long REPORT_EVERY_BYTES = 256L << 20;
   private static final int WARNINGS_MAX = 10;
+  private static final String HOW_TO_SKIP =
+      ". To go on without that write, start once with skip-unsupported-types yes, and run BGREWRITEAOF";
 
   /** How long slow commands may delay defragmentation, and replies to health checks. */
   private static final long TURN_NANOS = 10_000_000;
@@ -50,10 +52,13 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
   /** The origin of the AOF, which determines how a failed write is handled. */
   enum Origin {
     /**
-     * This server's own AOF. A failed write is skipped with a warning, because a server must always
-     * be able to load its own AOF.
+     * A master's own AOF. An unsupported write, which another program has put there, aborts the
+     * load unless {@code skip-unsupported-types} is on. A write that fails because of the data is
+     * skipped with a warning: it may have failed when it was stored, too.
      */
-    OWN,
+    MASTER,
+    /** A replica's own AOF. Any failed write is skipped with a warning; its master has the data. */
+    REPLICA,
     /**
      * Another server's AOF. A failed write aborts the load, unless {@code skip-unsupported-types}
      * is on.
@@ -263,7 +268,10 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
 
   @Override
   public void unsupported(String description, boolean isPartlyApplied) throws IOException {
-    stopOrSkip(description, origin == Origin.OWN);
+    boolean isMaster = origin == Origin.MASTER;
+    stopOrSkip(
+        isMaster && !skipsAbsentTypes ? description + HOW_TO_SKIP : description,
+        origin == Origin.REPLICA || (isMaster && skipsAbsentTypes));
     skipped++;
   }
 
@@ -275,7 +283,7 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
   @Override
   public void failed(Request request, long errors, @Nullable String lostWrite) throws IOException {
     if (lostWrite != null && origin != Origin.PAST) {
-      stopOrSkip(lostWrite, origin == Origin.OWN || skipsAbsentTypes);
+      stopOrSkip(lostWrite, origin != Origin.IMPORTED || skipsAbsentTypes);
     }
   }
 

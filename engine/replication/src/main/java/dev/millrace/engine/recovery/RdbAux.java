@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** The auxiliary fields of an RDB file: when it was written, and at which replication offset. */
 public final class RdbAux {
@@ -25,6 +26,15 @@ public final class RdbAux {
       return reader.readHeader();
     } catch (RdbFormatException | UndecodableException e) {
       throw new IOException(file + ": " + e.getMessage(), e);
+    }
+  }
+
+  /** As {@link #of}; null if there is no such file, or it cannot be read. */
+  public static @Nullable Map<String, String> ifReadable(Path file, Config config) {
+    try {
+      return Files.isRegularFile(file) ? of(file, config) : null;
+    } catch (IOException unreadable) {
+      return null;
     }
   }
 

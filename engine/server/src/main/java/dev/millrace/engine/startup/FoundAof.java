@@ -3,6 +3,7 @@ package dev.millrace.engine.startup;
 import dev.millrace.aof.check.LogInspector;
 import dev.millrace.aof.directory.LogFiles;
 import dev.millrace.aof.files.FileSegmentStore;
+import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.ledger.LedgerRecord;
@@ -12,6 +13,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.persistence.AbandonedMark;
 import dev.millrace.engine.persistence.DumpIdentity;
 import dev.millrace.engine.persistence.DumpNote;
+import dev.millrace.engine.pipeline.NeutralCommands;
 import dev.millrace.engine.recovery.RdbAux;
 import dev.millrace.engine.recovery.RdbHistory;
 import dev.millrace.engine.recovery.RedisLog;
@@ -19,10 +21,12 @@ import dev.millrace.engine.startup.StartRule.Aof;
 import dev.millrace.engine.startup.StartRule.Dump;
 import dev.millrace.engine.startup.StartRule.Order;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,12 +43,17 @@ final class FoundAof {
   private final Config config;
   private final Path location;
   private final boolean isStock;
-  private final Aof kind;
-  private final Dump dump;
-  private Map<String, String> dumpAux = Map.of();
+  private final boolean hasData;
+  private final boolean isMarked;
+
+  /** Null if there is no readable dump. */
+  private final @Nullable Map<String, String> dumpAux;
+
+  private List<SegmentName> segments = List.of();
   private long end;
   private boolean isChanging;
   private @Nullable List<LedgerRecord> records;
+  private @Nullable Order order;
 
   /**
    * Inspects the files.
@@ -58,14 +67,9 @@ final class FoundAof {
     isStock =
         Files.isRegularFile(location)
             || RedisLog.isIn(location, config.persistence.appendfilename.value());
-    if (!isStock && !readOwnFiles()) {
-      kind = Aof.NONE;
-    } else if (isPrevious || (!isStock && AbandonedMark.isIn(location))) {
-      kind = Aof.ABANDONED;
-    } else {
-      kind = isStock ? Aof.STOCK : Aof.CURRENT;
-    }
-    dump = kind == Aof.NONE ? Dump.NONE : readDump();
+    hasData = isStock || readOwnFiles();
+    isMarked = isPrevious || (!isStock && AbandonedMark.isIn(location));
+    dumpAux = hasData ? RdbAux.ifReadable(config.persistence.rdbFile(), config) : null;
   }
 
   Path location() {
@@ -73,11 +77,42 @@ final class FoundAof {
   }
 
   Aof kind() {
-    return kind;
+    if (!hasData) {
+      return Aof.NONE;
+    }
+    if (isMarked || (dumpAux != null && AbandonedMark.isIn(dumpAux) && order() == Order.AHEAD)) {
+      return Aof.ABANDONED;
+    }
+    return isStock ? Aof.STOCK : Aof.IN_USE;
   }
 
-  Dump dump() {
-    return dump;
+  Dump dump() throws IOException {
+    if (dumpAux == null) {
+      return Dump.NONE;
+    }
+    Path file = config.persistence.rdbFile();
+    List<DumpIdentity> noted = isStock ? List.of() : DumpNote.readAll(location, file);
+    if (noted.contains(DumpIdentity.of(dumpAux))) {
+      return Dump.KNOWN;
+    }
+    if (RdbAux.hasNoData(file, config)) {
+      // It counts only as the outcome of this AOF's history, as after FLUSHALL.
+      return order() == Order.SAME || order() == Order.AHEAD ? Dump.KNOWN : Dump.NONE;
+    }
+    // An earlier release or a full disk leaves no note. Then only a later dump is surely foreign.
+    return noted.isEmpty() && !isSavedInstead(dumpAux) ? Dump.KNOWN : Dump.FOREIGN;
+  }
+
+  private boolean isSavedInstead(Map<String, String> aux) {
+    // A power failure can leave an AOF behind its own dump.
+    return order() == Order.NEWER || (order() == Order.AHEAD && !AbandonedMark.isDeniedBy(aux));
+  }
+
+  /** Whether the last commands of the AOF are known to have come from a master. */
+  boolean endsAsReplica() {
+    ReplicationHistory history = LedgerState.of(records()).history();
+    return history != null
+        && !(history.idIsOwn() && history.writerAt(end - 1).equals(history.id()));
   }
 
   /** Returns whether the AOF has a base or a write. */
@@ -87,7 +122,8 @@ final class FoundAof {
     }
     FileSegmentStore store = FileSegmentStore.existing(location);
     LogFiles files = LogFiles.list(store);
-    for (SegmentName name : files.segments()) {
+    segments = files.segments();
+    for (SegmentName name : segments) {
       end = Math.max(end, name.startOffset() + Files.size(location.resolve(name.fileName())));
     }
     isChanging = store.list().stream().anyMatch(name -> name.startsWith(LogFiles.RESTART_PREFIX));
@@ -97,75 +133,73 @@ final class FoundAof {
     return isChanging || (isLoadable && (end > 0 || !files.bases().isEmpty()));
   }
 
-  private Dump readDump() {
-    Path file = config.persistence.rdbFile();
-    if (!Files.isRegularFile(file)) {
-      return Dump.NONE;
+  /** Call only if there is a dump. */
+  Order order() {
+    if (order == null) {
+      order = orderOf(Objects.requireNonNull(dumpAux));
     }
-    boolean isEmpty;
-    try {
-      dumpAux = RdbAux.of(file, config);
-      isEmpty = RdbAux.hasNoData(file, config);
-    } catch (IOException e) {
-      LOG.debug("the dump cannot be read", e);
-      return Dump.UNREADABLE;
-    }
-    DumpIdentity found = DumpIdentity.of(dumpAux);
-    List<DumpIdentity> noted = isStock ? List.of() : DumpNote.read(location, file);
-    if (noted.contains(found)) {
-      return Dump.NOTED;
-    }
-    if (noted.isEmpty() || isEmpty) {
-      return Dump.UNKNOWN;
-    }
-    // A failing disk or an earlier release may have kept a later save out of the note.
-    ReplicationHistory history = LedgerState.of(records()).history();
-    boolean isNoteStale =
-        history != null
-            && noted.getFirst().isIn(history)
-            && found.isIn(history)
-            && found.offset() > noted.getFirst().offset();
-    return isNoteStale ? Dump.UNKNOWN : Dump.BROUGHT;
+    return order;
   }
 
-  Order order() {
+  private Order orderOf(Map<String, String> aux) {
     if (isStock) {
-      return savedSeconds(dumpAux) < stockBaseSeconds() ? Order.OLDER : Order.NEWER;
+      return savedSeconds(aux) < stockBaseSeconds() ? Order.OLDER : Order.NEWER;
     }
     LedgerState ledger = LedgerState.of(records());
     ReplicationHistory history = ledger.history();
-    RdbHistory saved = RdbHistory.of(dumpAux);
+    RdbHistory saved = RdbHistory.of(aux);
     if (isChanging) {
       return Order.OLDER;
     }
     if (history == null) {
       // The disk may have failed under an AOF that was turned off for that reason.
-      return kind == Aof.ABANDONED && saved != null && saved.offset() > end
+      return (isMarked || AbandonedMark.isIn(aux)) && saved != null && saved.offset() > end
           ? Order.AHEAD
           : Order.OLDER;
     }
     if (saved != null) {
       long offset = saved.offset();
       if (offset <= end && history.covers(saved.history().id(), offset)) {
-        return offset == end ? Order.SAME : Order.BEHIND;
+        return hasWritesAfter(offset) ? Order.BEHIND : Order.SAME;
       }
       if (offset >= end && saved.history().covers(history.psyncId(end), end)) {
         return offset == end ? Order.SAME : Order.AHEAD;
       }
     }
-    if (dump == Dump.NOTED && end == 0) {
+    if (end == 0
+        && DumpNote.read(location, config.persistence.rdbFile()).contains(DumpIdentity.of(aux))) {
       // Nothing was written since the dump became the base. Such an AOF forgets its IDs.
       return Order.SAME;
     }
     // A stock server may have appended, at times that the ledger does not have.
     boolean hasUndatedEnd = ledger.cleanStop() >= 0 && ledger.cleanStop() < end;
-    return !hasUndatedEnd && isSavedAfterLastRecord() ? Order.NEWER : Order.OLDER;
+    long lastSeconds = records().stream().mapToLong(LedgerRecord::millis).max().orElse(0) / 1000;
+    // A dump has only whole seconds. An AOF that is in use wins a tie.
+    boolean isNewer = savedSeconds(aux) >= (isMarked ? lastSeconds : lastSeconds + 1);
+    return isNewer && !hasUndatedEnd ? Order.NEWER : Order.OLDER;
   }
 
-  /** A dump has only whole seconds. One that was brought wins a tie. */
-  private boolean isSavedAfterLastRecord() {
-    long lastSeconds = records().stream().mapToLong(LedgerRecord::millis).max().orElse(0) / 1000;
-    return savedSeconds(dumpAux) >= (dump == Dump.BROUGHT ? lastSeconds : lastSeconds + 1);
+  /** Pings and published messages are not writes. What cannot be read may be one. */
+  private boolean hasWritesAfter(long offset) {
+    long checked = offset;
+    try {
+      FileSegmentStore store = FileSegmentStore.existing(location);
+      for (SegmentName name : segments) {
+        try (SegmentFile file = store.openToRead(name.fileName());
+            Arena arena = Arena.ofShared()) {
+          long position = checked - name.startOffset();
+          if (position >= 0 && position < file.size()) {
+            if (!NeutralCommands.areAll(file.map(arena, file.size()).asSlice(position))) {
+              return true;
+            }
+            checked = name.startOffset() + file.size();
+          }
+        }
+      }
+    } catch (IOException e) {
+      LOG.debug("the end of the AOF cannot be read", e);
+    }
+    return checked < end;
   }
 
   /** When the oldest base of a stock AOF was written; 0 if that is not recorded. */

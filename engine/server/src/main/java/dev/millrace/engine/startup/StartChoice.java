@@ -60,8 +60,8 @@ final class StartChoice {
             : Files.move(single, OldLogs.renamedPath(environment, single, OldLogs.OLD_SUFFIX));
     FileSegmentStore.syncDirectory(settings.directory());
     LOG.warn(
-        "loading {} because it is newer than the existing AOF. The AOF was renamed to {},"
-            + " unchanged",
+        "loading {} because it is newer than the existing AOF, which was turned off or had failed."
+            + " The AOF was renamed to {}, unchanged",
         settings.rdbFile(),
         renamed);
   }
@@ -82,7 +82,7 @@ final class StartChoice {
         return;
       }
       FoundAof found = new FoundAof(config, directory, false);
-      if (choose(found) == Choice.DUMP && found.kind() == Aof.CURRENT) {
+      if (choose(found) == Choice.DUMP && found.kind() == Aof.IN_USE) {
         AbandonedMark.trySet(directory);
       }
     } finally {
@@ -92,10 +92,14 @@ final class StartChoice {
 
   private Choice choose(FoundAof found) throws IOException {
     Choice choice = StartRule.choose(setting(), found.kind(), found.dump(), found::order);
-    if (choice == Choice.REFUSE) {
+    if (choice != Choice.REFUSE) {
+      return choice;
+    }
+    if (!StartTerms.hasMaster(config)) {
       throw new IOException(refusal(found));
     }
-    return choice;
+    // The master supplies whatever is missing, and the other file is kept.
+    return settings.appendonly.value() ? Choice.AOF : Choice.DUMP;
   }
 
   private Setting setting() {
@@ -105,16 +109,15 @@ final class StartChoice {
     return settings.save.value().isEmpty() ? Setting.NO_PERSISTENCE : Setting.APPENDONLY_NO;
   }
 
-  private String refusal(FoundAof found) {
+  private String refusal(FoundAof found) throws IOException {
     Path aof = found.location();
     Path dump = settings.rdbFile();
     if (!settings.appendonly.value()) {
       return "appendonly no would ignore writes that are only in the AOF "
           + aof
-          + (found.dump() == Dump.NONE ? ", because there is no " : " and not in ")
+          + (found.dump() == Dump.NONE ? ", because there is no data in " : " and not in ")
           + dump
-          + ". To keep them, start with appendonly yes, and run CONFIG SET appendonly no and SAVE."
-          + " To start without them, move "
+          + ". To keep them, start with appendonly yes. To start without them, move "
           + aof
           + " away";
     }
@@ -125,9 +128,7 @@ final class StartChoice {
         + ": appendonly is not set, and "
         + (found.kind() == Aof.STOCK
             ? "redis-server may have run without that AOF"
-            : "the dump is not the one that this server last saved or loaded")
-        + ". To load the AOF, set appendonly yes. To load the dump, move "
-        + aof
-        + " away";
+            : "the dump was not there when a server last used that AOF")
+        + ". Move away the one that is not to be loaded";
   }
 }

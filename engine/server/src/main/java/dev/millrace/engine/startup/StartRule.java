@@ -3,8 +3,11 @@ package dev.millrace.engine.startup;
 import java.util.function.Supplier;
 
 /**
- * Chooses between the AOF and the dump at a start. A pure function; {@link FoundAof} gathers the
- * facts from the contents of the files, because a copy changes their times.
+ * Chooses between the AOF and the dump at a start. An AOF that is in use never loses to a dump,
+ * unless the configuration turns it off. Where the files cannot tell, the operator has to.
+ *
+ * <p>A pure function; {@link FoundAof} gathers the facts from the contents of the files, because a
+ * copy changes their times.
  */
 final class StartRule {
   /** What the configuration says about persistence. */
@@ -20,7 +23,7 @@ final class StartRule {
   enum Aof {
     /** There is none, or it has neither a base nor a write. */
     NONE,
-    CURRENT,
+    IN_USE,
     /** A server has run in its directory without relying on it. */
     ABANDONED,
     /** Written by a stock server. It does not show whether it was in use until the end. */
@@ -28,21 +31,18 @@ final class StartRule {
   }
 
   enum Dump {
+    /** There is none, it is unreadable, or it is foreign and has no keys. */
     NONE,
-    UNREADABLE,
-    /** The one that was last saved or loaded beside this AOF. */
-    NOTED,
-    /** The AOF notes another one, or that there was none. */
-    BROUGHT,
-    /** The AOF has no note, as after an earlier release. */
-    UNKNOWN
+    /** It was in the directory while the AOF was in use. */
+    KNOWN,
+    FOREIGN
   }
 
-  /** The dump's position relative to the end of the AOF. */
+  /** The dump's position relative to the last write of the AOF. */
   enum Order {
-    SAME,
-    /** It lies within the AOF's history. */
+    /** It lies within the AOF's history, before a write. */
     BEHIND,
+    SAME,
     /** It continues the AOF's history. */
     AHEAD,
     /** It has another history, and was saved after the last time that the AOF records. */
@@ -66,31 +66,31 @@ final class StartRule {
       return Choice.DUMP;
     }
     if (setting == Setting.APPENDONLY_NO || setting == Setting.NO_PERSISTENCE) {
-      return aof == Aof.CURRENT && losesWrites(setting, dump, order) ? Choice.REFUSE : Choice.DUMP;
+      return aof == Aof.IN_USE && losesWrites(setting, dump, order) ? Choice.REFUSE : Choice.DUMP;
     }
-    if (dump == Dump.NONE || dump == Dump.UNREADABLE) {
-      return Choice.AOF;
-    }
-    if (aof == Aof.ABANDONED && order.get() == Order.AHEAD) {
+    if (aof == Aof.ABANDONED && isSuccessor(dump, order)) {
       return Choice.DUMP;
     }
-    if (dump == Dump.NOTED || (setting == Setting.APPENDONLY_YES && aof != Aof.ABANDONED)) {
-      return Choice.AOF;
-    }
-    return switch (order.get()) {
-      case SAME -> Choice.AOF;
-      case AHEAD, NEWER -> aof == Aof.STOCK ? Choice.REFUSE : Choice.DUMP;
-      case BEHIND, OLDER ->
-          setting == Setting.UNSET && dump == Dump.BROUGHT ? Choice.REFUSE : Choice.AOF;
-    };
+    return setting == Setting.UNSET && dump == Dump.FOREIGN && order.get() != Order.SAME
+        ? Choice.REFUSE
+        : Choice.AOF;
   }
 
-  /** Whether ignoring a current AOF would lose writes that the operator has not given up. */
+  /** Whether ignoring the AOF would lose writes that the operator has not given up. */
   private static boolean losesWrites(Setting setting, Dump dump, Supplier<Order> order) {
     return switch (dump) {
       case NONE -> setting != Setting.NO_PERSISTENCE;
-      case UNREADABLE, BROUGHT -> false;
-      case NOTED, UNKNOWN -> order.get() == Order.BEHIND || order.get() == Order.OLDER;
+      case KNOWN -> order.get() == Order.BEHIND || order.get() == Order.OLDER;
+      case FOREIGN -> order.get() == Order.BEHIND;
+    };
+  }
+
+  /** Whether the dump has taken the place of an abandoned AOF. */
+  private static boolean isSuccessor(Dump dump, Supplier<Order> order) {
+    return switch (dump) {
+      case NONE -> false;
+      case KNOWN -> order.get() == Order.AHEAD;
+      case FOREIGN -> order.get() == Order.AHEAD || order.get() == Order.NEWER;
     };
   }
 }

@@ -13,9 +13,15 @@ final class StartTerms {
 
   static RecoveryOptions of(Config config) throws IOException {
     boolean asMaster = !config.replication.replicaof.value().isSet();
+    return new RecoveryOptions(asMaster, hasMaster(config));
+  }
+
+  /** Whether another server can supply what the files lack. */
+  static boolean hasMaster(Config config) throws IOException {
     // A node with voters reports its loss, and they then elect another one.
-    boolean hasSource = !asMaster || config.consensus.isOn() || isClusterReplica(config);
-    return new RecoveryOptions(asMaster, config.persistence.aofLoadTruncated.value(), hasSource);
+    return config.replication.replicaof.value().isSet()
+        || config.consensus.isOn()
+        || isClusterReplica(config);
   }
 
   /** The cluster plugin reads its file only after the recovery. */

@@ -110,6 +110,8 @@ public record Startup(
     if (log != null) {
       storage.lifeCycle().resume(log);
       following.recovered();
+    } else if (redisLog == null) {
+      storage.abandonedMark().startedWithoutAof();
     }
     storage.store().stream().writesEnd(writesEnd);
     following.beforeLoad();
@@ -140,6 +142,7 @@ public record Startup(
     RedisLogImport.finishInterrupted(environment, config);
     new StartChoice(environment, config).withAof();
     AbandonedMark.clear(config.persistence.logDirectory());
+    dropOutdatedLimit(config);
     RedisLog redisLog = RedisLog.find(config);
     if (redisLog != null) {
       return ofRedisLog(environment, redisLog);
@@ -160,6 +163,19 @@ public record Startup(
     } catch (AnnotatedLogException e) {
       LOG.info("a redis-server has appended to the Millrace AOF in {}", e.file());
       return ofRedisLog(environment, RedisLog.fromManifest(config));
+    }
+  }
+
+  /**
+   * A master obeys the limit of a delayed replica only if it has not written since, or it would
+   * discard acknowledged writes. Recovery changes the replication ID, by which this is decided.
+   */
+  private static void dropOutdatedLimit(Config config) throws IOException {
+    Path directory = config.persistence.logDirectory();
+    if (!config.replication.replicaof.value().isSet()
+        && DelayAtStart.hasLimit(config)
+        && !new FoundAof(config, directory, false).endsAsReplica()) {
+      DelayAtStart.dropLimit(config);
     }
   }
 
@@ -210,7 +226,7 @@ public record Startup(
       warnOfArchives(file);
     }
     if (log != null) {
-      dumps.noteLatest();
+      dumps.notePresent();
     }
   }
 
@@ -260,7 +276,8 @@ public record Startup(
   }
 
   /**
-   * The offset up to which the AOF is replayed. On a delayed replica, this is before the AOF's end.
+   * The offset up to which the AOF is replayed. On a delayed replica, or one whose promotion a
+   * crash has interrupted, this is before the AOF's end.
    */
   long datasetOffset(Config config, long now) throws IOException {
     return log == null || isEmpty(log)

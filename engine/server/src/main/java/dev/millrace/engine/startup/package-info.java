@@ -6,10 +6,9 @@
  * ({@code StartLoading}).
  *
  * <p>If the AOF ends in a partial write, startup reports that, and truncates the AOF after the last
- * complete command or transaction. It does the same if the disk has lost fsynced data at the AOF's
- * end, unless {@code aof-load-truncated} is no. A master does not start without a segment that the
- * manifest lists. Any other corruption aborts startup, with a message that names the segment, the
- * offset and the repair command.
+ * complete command or transaction. If fsynced data is missing at the AOF's end, only a server that
+ * has a master does the same. Any other corruption aborts startup, with a message that names the
+ * segment, the offset and the repair command.
  *
  * <p>A master always restarts under a new replication ID, because another server may be appending
  * different writes to a copy of the same AOF. Up to 64 earlier IDs remain valid up to their final

@@ -32,7 +32,7 @@ class MissingDatabaseTest {
           .replay(
               past.commands(),
               replay -> {
-                replay.readAs(LogReplay.Origin.OWN);
+                replay.readAs(LogReplay.Origin.REPLICA);
                 past.dataset().internal.select(databaseOfBase);
                 replay.replay(0, arena.allocateFrom(ValueLayout.JAVA_BYTE, stream));
               });

@@ -175,14 +175,14 @@ class EarlierDumpTest {
 
   @Test
   @Simulated
-  void theLatestDumpShouldBeKeptAfterItsNoteCouldNotBeWritten() throws IOException {
+  void aNoteThatCouldNotBeWrittenShouldBeWrittenLater() throws IOException {
     SimulatedServer server = SimulatedServer.start("appendonly yes", "save \"\"");
     saved(server);
     Files.createDirectory(note(server).resolveSibling("dump.tmp"));
     String latest = saved(server);
     assertThat(server.log()).contains("Cannot write " + note(server));
     restartWith(server, latest);
-    assertNamesAndKeeps(server, latest);
+    assertSetsNothingAside(server);
   }
 
   @Test

@@ -1,16 +1,20 @@
 package dev.millrace.engine.startup;
 
+import static dev.millrace.engine.simulation.machine.SimulatedServer.NOWHERE;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.simulation.disk.Device;
+import dev.millrace.engine.simulation.disk.SimulatedDisk;
 import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -59,11 +63,155 @@ class StartChoiceTest {
     Files.write(dump(server), night);
 
     assertThat(server.refusedRestart())
-        .contains("cannot tell whether", "dump.rdb", "appendonlydir", "set appendonly yes");
+        .contains("cannot tell whether", "dump.rdb", "appendonlydir", "Move away");
     assertThat(valueAfterRestart(server, "appendonly yes")).isEqualTo("day");
+    server.kill();
+    assertThat(valueAfterRestart(server)).isEqualTo("day");
     server.kill();
     Files.move(server.logDirectory(), server.directory().resolve("away"));
     assertThat(valueAfterRestart(server)).isEqualTo("night");
+  }
+
+  @Test
+  @Simulated
+  void anAofThatIsPutBackShouldNotLoseToTheDumpThatContinuesIt() throws IOException {
+    SimulatedServer server = start("SET k night, SAVE");
+    server.stop();
+    SimulatedDisk night = server.disk.snapshot();
+    server.restart();
+    run(server, "SET k mistake");
+    server.stop();
+    byte[] mistake = Files.readAllBytes(dump(server));
+    server.disk.restore(night);
+    Files.write(dump(server), mistake);
+
+    assertThat(server.refusedRestart()).contains("cannot tell whether");
+    Files.delete(dump(server));
+    assertThat(valueAfterRestart(server)).isEqualTo("night");
+  }
+
+  private static byte[] laterDumpOfAnotherServer(String commands) throws IOException {
+    sleepMillis(3000);
+    return Files.readAllBytes(dump(start(commands + ", SAVE")));
+  }
+
+  @Test
+  @Simulated
+  void aNewerDumpShouldStopAMasterButNoReplica() throws IOException {
+    SimulatedServer server = start("SET k own");
+    server.stop();
+    Files.write(dump(server), laterDumpOfAnotherServer("SET k foreign"));
+
+    assertThat(server.refusedRestart()).contains("cannot tell whether");
+    assertThat(valueAfterRestart(server, "replicaof " + NOWHERE + " 1")).isEqualTo("own");
+  }
+
+  @Test
+  @Simulated
+  void aReplicaShouldNotRefuseToIgnoreItsAof() {
+    SimulatedServer server = start("SET k saved, SAVE, SET k later");
+    server.kill();
+
+    assertThat(valueAfterRestart(server, "appendonly no", "replicaof " + NOWHERE + " 1"))
+        .isEqualTo("saved");
+  }
+
+  @Test
+  @Simulated
+  void aForeignDumpWithoutKeysShouldNeverCount() throws IOException {
+    SimulatedServer server = start("SET k own");
+    server.stop();
+    Files.write(dump(server), laterDumpOfAnotherServer("PING"));
+
+    assertThat(server.refusedRestart("appendonly no")).contains("appendonly no would ignore");
+    assertThat(valueAfterRestart(server)).isEqualTo("own");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @Simulated
+  void aDumpThatAppearsBesideARunningServerShouldBeKeptOnceAndThenKeptCurrent(boolean crashes)
+      throws IOException {
+    SimulatedServer server = start("SET k own");
+    Files.writeString(dump(server), RDB, ISO_8859_1);
+    if (crashes) {
+      sleepMillis(2000);
+      server.kill();
+      server.restart();
+    }
+    server.stop();
+
+    assertThat(Files.readString(dump(server), ISO_8859_1)).contains("own");
+    assertThat(server.disk.list("/data").keySet()).anyMatch(name -> name.contains("not-loaded"));
+    assertThat(valueAfterRestart(server)).isEqualTo("own");
+    server.stop();
+    Files.writeString(dump(server), RDB, ISO_8859_1);
+    assertThat(server.refusedRestart()).contains("cannot tell whether");
+  }
+
+  @Test
+  @Simulated
+  void turningTheAofOnShouldNotEndTheSavesThatTheConfigurationReliesOn() {
+    SimulatedServer server = SimulatedServer.start("appendonly no");
+    run(server, "SET k old, CONFIG SET appendonly yes");
+    sleepMillis(2000);
+    run(server, "SET k new");
+    server.stop();
+
+    assertThat(valueAfterRestart(server)).isEqualTo("new");
+  }
+
+  @Test
+  @Simulated
+  void pingsAndPublishedMessagesShouldNotCountAsWritesThatTheDumpLacks() {
+    SimulatedServer server = start("SET k saved");
+    SimulatedServer.start().follow(server);
+    run(server, "SAVE");
+    long saved = server.offset();
+    run(server, "PUBLISH news hello");
+    sleepMillis(15_000);
+    assertThat(server.offset()).isGreaterThan(saved);
+    server.kill();
+
+    assertThat(valueAfterRestart(server, "appendonly no")).isEqualTo("saved");
+  }
+
+  @Test
+  @Simulated
+  void aDumpShouldReplaceAnAofThatCouldNotBeMarked() throws IOException {
+    SimulatedServer server = SimulatedServer.start();
+    run(server, "SET k old");
+    Path ledger = server.logDirectory().resolve("ledger");
+    server.disk.device().fail(Device.Operation.WRITE);
+    server.connect().send("SET", "other", "v");
+    eventually(() -> server.log().contains("cannot start a new AOF"));
+    server.disk.device().repair();
+    server.connect().send("SHUTDOWN", "SAVE");
+    assertThat(server.awaitExitStatus()).isOne();
+    Files.delete(ledger.resolve("abandoned"));
+
+    server.restart("appendonly yes");
+    assertThat(server.client().text("GET", "other")).isEqualTo("v");
+  }
+
+  @Test
+  @Simulated
+  void aMasterShouldStartWithoutAWriteOfItsAofOnlyIfItMaySkipIt() throws IOException {
+    SimulatedServer server = start("SET k old");
+    server.stop();
+    Files.writeString(
+        lastSegment(server),
+        "*4\r\n$3\r\nSET\r\n$1\r\nk\r\n$3\r\nnew\r\n$5\r\nLATER\r\n",
+        StandardOpenOption.APPEND);
+
+    for (int i = 0; i < 2; i++) {
+      assertThat(server.refusedRestart()).contains("'SET'", "skip-unsupported-types");
+    }
+    assertThat(valueAfterRestart(server, "skip-unsupported-types yes")).isEqualTo("old");
+    run(server, "BGREWRITEAOF");
+    sleepMillis(2000);
+    server.stop();
+    assertThat(valueAfterRestart(server)).isEqualTo("old");
   }
 
   @ParameterizedTest
@@ -184,30 +332,43 @@ class StartChoiceTest {
     }
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
   @Simulated
-  void withoutItsLastSegmentAMasterShouldRefuseToStartAndAReplicaShouldResume() {
+  void withoutItsFsyncedEndAMasterShouldRefuseToStartAndAReplicaShouldResume(boolean isWholeFile)
+      throws IOException {
     SimulatedServer master = start("SET k old");
     SimulatedServer replica = SimulatedServer.start();
     replica.follow(master);
     run(master, "SET k new");
     replica.awaitOffset(master);
 
-    stopAndLoseLastSegment(replica);
+    stopAndLoseEnd(replica, isWholeFile);
     replica.restart(master.replicaOf());
     replica.awaitLink();
     replica.awaitEqual(master);
 
-    stopAndLoseLastSegment(master);
-    assertThat(master.refusedRestart()).contains("millrace aof truncate");
+    stopAndLoseEnd(master, isWholeFile);
+    for (int i = 0; i < 2; i++) {
+      assertThat(master.refusedRestart()).contains("millrace aof truncate");
+    }
   }
 
-  private static void stopAndLoseLastSegment(SimulatedServer server) {
+  private static void stopAndLoseEnd(SimulatedServer server, boolean isWholeFile)
+      throws IOException {
     server.stop();
-    String aof = server.logDirectory().toString();
-    String last = server.disk.list(aof).lastKey();
+    Path last = lastSegment(server);
+    if (isWholeFile) {
+      Files.delete(last);
+    } else {
+      Files.write(last, Arrays.copyOf(Files.readAllBytes(last), 10));
+    }
+  }
+
+  private static Path lastSegment(SimulatedServer server) {
+    String last = server.disk.list(server.logDirectory().toString()).lastKey();
     assertThat(last).startsWith("stream-");
-    server.disk.remove(aof, last);
+    return server.logDirectory().resolve(last);
   }
 
   @Test

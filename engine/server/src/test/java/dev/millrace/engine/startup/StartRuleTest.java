@@ -16,20 +16,17 @@ class StartRuleTest {
   /** Setting, AOF, dump, order and choice. The first row that matches applies. */
   private static final String TABLE =
       """
-      *                             NONE       *                *             DUMP
-      APPENDONLY_NO                 CURRENT    NONE             *             REFUSE
-      APPENDONLY_NO,NO_PERSISTENCE  CURRENT    NOTED,UNKNOWN    BEHIND,OLDER  REFUSE
-      APPENDONLY_NO,NO_PERSISTENCE  *          *                *             DUMP
-      *                             *          NONE,UNREADABLE  *             AOF
-      *                             ABANDONED  *                AHEAD         DUMP
-      *                             *          NOTED            *             AOF
-      *                             ABANDONED  *                NEWER         DUMP
-      APPENDONLY_YES                *          *                *             AOF
-      UNSET                         *          *                SAME          AOF
-      UNSET                         STOCK      *                AHEAD,NEWER   REFUSE
-      UNSET                         CURRENT    *                AHEAD,NEWER   DUMP
-      UNSET                         *          BROUGHT          BEHIND,OLDER  REFUSE
-      UNSET                         *          UNKNOWN          BEHIND,OLDER  AOF
+      *                             NONE       *        *             DUMP
+      APPENDONLY_NO                 IN_USE     NONE     *             REFUSE
+      APPENDONLY_NO,NO_PERSISTENCE  IN_USE     KNOWN    BEHIND,OLDER  REFUSE
+      APPENDONLY_NO,NO_PERSISTENCE  IN_USE     FOREIGN  BEHIND        REFUSE
+      APPENDONLY_NO,NO_PERSISTENCE  *          *        *             DUMP
+      *                             *          NONE     *             AOF
+      *                             ABANDONED  *        AHEAD         DUMP
+      *                             ABANDONED  FOREIGN  NEWER         DUMP
+      *                             *          *        SAME          AOF
+      UNSET                         *          FOREIGN  *             REFUSE
+      *                             *          *        *             AOF
       """;
 
   @Test

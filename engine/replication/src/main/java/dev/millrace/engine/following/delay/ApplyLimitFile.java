@@ -2,6 +2,7 @@ package dev.millrace.engine.following.delay;
 
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.following.state.LineFile;
+import dev.millrace.engine.statefile.StateFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -51,6 +52,11 @@ public final class ApplyLimitFile implements AutoCloseable {
     }
   }
 
+  /** Deletes the limit saved by the previous run. Performs blocking I/O. */
+  static void delete(Path logDirectory) throws IOException {
+    new StateFile(pathBeside(logDirectory)).write(null);
+  }
+
   /** Initializes the limit with the result of {@link #read}. */
   public void restore(ApplyLimit saved) {
     limit = saved;
@@ -84,7 +90,7 @@ public final class ApplyLimitFile implements AutoCloseable {
     return !limit.equals(ApplyLimit.NONE);
   }
 
-  private void replace(ApplyLimit next) {
+  void replace(ApplyLimit next) {
     limit = next;
     file.set(next.equals(ApplyLimit.NONE) ? null : next.offset() + " " + next.millis());
   }

@@ -196,6 +196,17 @@ public final class Delay implements AutoCloseable {
   }
 
   /**
+   * Called before a promotion. Saves the exact offset of a dataset that stands at its limit, for a
+   * start that has to repeat the promotion.
+   */
+  public void promoting() {
+    DelayedApply applying = delayedApply();
+    if (applying != null && !applying.isCaughtUp() && !applying.limit().equals(ApplyLimit.NONE)) {
+      limitFile.replace(new ApplyLimit(applying.appliedOffset(), Long.MAX_VALUE));
+    }
+  }
+
+  /**
    * Turns delayed replication off, without applying the commands that are still waiting. New
    * commands are applied on arrival.
    */

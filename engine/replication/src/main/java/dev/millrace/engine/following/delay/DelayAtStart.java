@@ -5,12 +5,14 @@ import dev.millrace.aof.format.OffsetTime;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.persistence.ArrivalTimes;
 import dev.millrace.engine.pipeline.Clock;
+import dev.millrace.engine.recovery.UnitScanner;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Determines how much of its AOF a delayed replica ({@code repl-apply-delay}) applies at startup.
+ * Its limit also holds for a start as a master, which then completes the promotion.
  */
 public final class DelayAtStart {
   private DelayAtStart() {}
@@ -31,12 +33,26 @@ public final class DelayAtStart {
         : null;
   }
 
+  /** Whether an earlier run has left a limit. */
+  public static boolean hasLimit(Config config) throws IOException {
+    return !ApplyLimitFile.read(config.persistence.logDirectory()).equals(ApplyLimit.NONE);
+  }
+
+  /** Deletes the limit of an earlier run. */
+  public static void dropLimit(Config config) throws IOException {
+    ApplyLimitFile.delete(config.persistence.logDirectory());
+  }
+
   /**
    * Returns the offset at which startup should stop replaying the AOF. That is the end of the AOF,
-   * except on a delayed replica. The offset is never inside a command or transaction.
+   * except on a delayed replica, or at its limit. The offset is never inside a command or
+   * transaction.
    */
   public static long dueOffset(Config config, SegmentedLog log, long now) throws IOException {
-    if (!isEnabled(config) || !config.replication.replicaof.value().isSet()) {
+    if (!config.replication.replicaof.value().isSet()) {
+      return promotedOffset(config, log, now);
+    }
+    if (!isEnabled(config)) {
       return log.writtenOffset();
     }
     ApplyLimit saved =
@@ -48,6 +64,22 @@ public final class DelayAtStart {
     long found =
         ArrivalTimes.of(log.ledgerEvents().times(), log.writtenOffset(), now).offsetAt(millis);
     return found <= until ? found : lastNotAfter(log, until);
+  }
+
+  private static long promotedOffset(Config config, SegmentedLog log, long now) throws IOException {
+    ApplyLimit saved = ApplyLimitFile.read(config.persistence.logDirectory());
+    long end = log.writtenOffset();
+    long base = log.bases().isEmpty() ? log.held().start() : log.bases().getFirst().offset();
+    // A limit before the base is older than a full sync.
+    if (saved.equals(ApplyLimit.NONE) || saved.offset() < base) {
+      return end;
+    }
+    List<OffsetTime> times = log.ledgerEvents().times();
+    ApplyLimit limit = saved.atStart(times, base, now);
+    long received = ArrivalTimes.of(times, end, now).offsetAt(limit.millis());
+    return limit.offset() < received
+        ? log.lastBoundary(new UnitScanner(), limit.offset())
+        : received;
   }
 
   private static long lastNotAfter(SegmentedLog log, long until) throws IOException {

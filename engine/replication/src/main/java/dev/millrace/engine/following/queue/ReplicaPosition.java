@@ -75,4 +75,10 @@ public final class ReplicaPosition {
     }
     delay.end();
   }
+
+  /** As {@link #endDelay}, for a promotion. */
+  public void promote() {
+    delay.promoting();
+    endDelay();
+  }
 }

@@ -1,0 +1,63 @@
+package dev.millrace.engine.persistence;
+
+import dev.millrace.engine.admin.OffExecutor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Notices a dump that another program writes into {@code dir} beside an AOF: once a second, and at
+ * a shutdown. See {@link ForeignDumps#notePresent}.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class DumpWatch {
+  private final ForeignDumps dumps;
+  private final AofLifeCycle lifeCycle;
+  private final OffExecutor thread;
+  private AtomicBoolean isRunning = new AtomicBoolean();
+  private @Nullable AtomicBoolean isFinalCheckRunning;
+
+  DumpWatch(ForeignDumps dumps, AofLifeCycle lifeCycle, OffExecutor thread) {
+    this.dumps = dumps;
+    this.lifeCycle = lifeCycle;
+    this.thread = thread;
+  }
+
+  void tick() {
+    if (!isRunning.get()) {
+      isRunning = check();
+    }
+  }
+
+  /** Whether a shutdown must keep waiting for its check. The first call starts that. */
+  boolean isCheckAwaited() {
+    if (isFinalCheckRunning == null) {
+      isFinalCheckRunning = check();
+    }
+    return isFinalCheckRunning.get();
+  }
+
+  void resetFinalCheck() {
+    isFinalCheckRunning = null;
+  }
+
+  /** Starts a check. The result is true while that runs. */
+  private AtomicBoolean check() {
+    // In any other state, the directory may hold an AOF that is about to be replaced.
+    AtomicBoolean running = new AtomicBoolean(lifeCycle.isReadAtStart() && !lifeCycle.isLost());
+    if (running.get()) {
+      // The thread ends the wait itself, because the executor runs no callback during a script.
+      thread.run(
+          () -> {
+            try {
+              dumps.notePresent();
+            } finally {
+              running.set(false);
+            }
+            return running;
+          },
+          (_, _) -> running.set(false));
+    }
+    return running;
+  }
+}
