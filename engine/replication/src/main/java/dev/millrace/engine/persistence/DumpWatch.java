@@ -11,11 +11,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 final class DumpWatch {
+  /** A dump on a volume that hangs must not keep the server from stopping. */
+  private static final long FINAL_CHECK_MILLIS_MAX = 2000;
+
   private final ForeignDumps dumps;
   private final AofLifeCycle lifeCycle;
   private final OffExecutor thread;
   private AtomicBoolean isRunning = new AtomicBoolean();
   private @Nullable AtomicBoolean isFinalCheckRunning;
+  private long finalCheckMillis;
 
   DumpWatch(ForeignDumps dumps, AofLifeCycle lifeCycle, OffExecutor thread) {
     this.dumps = dumps;
@@ -30,11 +34,12 @@ final class DumpWatch {
   }
 
   /** Whether a shutdown must keep waiting for its check. The first call starts that. */
-  boolean isCheckAwaited() {
+  boolean isCheckAwaited(long nowMillis) {
     if (isFinalCheckRunning == null) {
       isFinalCheckRunning = check();
+      finalCheckMillis = nowMillis;
     }
-    return isFinalCheckRunning.get();
+    return isFinalCheckRunning.get() && nowMillis - finalCheckMillis < FINAL_CHECK_MILLIS_MAX;
   }
 
   void resetFinalCheck() {

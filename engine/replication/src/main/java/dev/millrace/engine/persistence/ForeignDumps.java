@@ -147,10 +147,13 @@ public final class ForeignDumps {
     if (!noted.isEmpty() && aux.containsKey(NOTED_AUX)) {
       return false;
     }
+    return base != null && isNamedBy(auxOf(base), aux);
+  }
 
-    Map<String, String> ofBase = base == null ? null : auxOf(base);
-    return aux.equals(ofBase)
-        || (ofBase != null && dump.fingerprint().equals(ofBase.get(LATEST_AUX)));
+  /** Whether a base is a copy of the dump, or was written while that dump was the latest. */
+  public static boolean isNamedBy(@Nullable Map<String, String> base, Map<String, String> dump) {
+    return base != null
+        && (dump.equals(base) || DumpIdentity.of(dump).fingerprint().equals(base.get(LATEST_AUX)));
   }
 
   /** Puts a saved file into place. */

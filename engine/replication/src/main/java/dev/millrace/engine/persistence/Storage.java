@@ -335,7 +335,7 @@ public final class Storage implements StorageAtShutdown {
   @Override
   public boolean isCheckAwaited() {
     boolean isAofAwaited = repair.isCheckAwaited();
-    return dumpWatch.isCheckAwaited() || isAofAwaited;
+    return dumpWatch.isCheckAwaited(environment.monotonicMillis()) || isAofAwaited;
   }
 
   @Override
@@ -474,8 +474,8 @@ public final class Storage implements StorageAtShutdown {
     BooleanSupplier admitSave = rewrites::admitSave;
     return nowMillis -> {
       abandoned.update();
+      dumpWatch.tick();
       if (!core.shutdown().isInProgress() && !core.loading().isInProgress()) {
-        dumpWatch.tick();
         repair.tick(nowMillis);
         compression.tick(nowMillis);
         boolean hasAof = settings.appendonly.value();
@@ -536,6 +536,7 @@ public final class Storage implements StorageAtShutdown {
     executor.run(baseRequests::close);
     executor.run(saveRequests::close);
     executor.run(snapshots::cancel);
+    executor.run(dumpWatch::tick);
     checker.close();
     compression.close();
     while (executor.call(() -> lifeCycle.state().isChanging())) {

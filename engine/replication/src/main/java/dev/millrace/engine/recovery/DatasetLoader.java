@@ -132,6 +132,7 @@ public final class DatasetLoader {
           }
           if (replay.skipped() > 0) {
             LOG.warn("Unsupported commands skipped in the AOF: {}", replay.skipped());
+            progress.skippedWrite();
           }
           if (replay.undated() > 0) {
             LOG.warn(

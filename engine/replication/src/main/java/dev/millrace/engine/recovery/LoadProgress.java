@@ -17,4 +17,7 @@ public interface LoadProgress {
 
   /** Called after each key is loaded or command is replayed. */
   void afterEach();
+
+  /** Reports that the dataset lacks an unsupported write of its AOF. */
+  default void skippedWrite() {}
 }

@@ -9,6 +9,7 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.keyspace.ActiveDefrag;
 import dev.millrace.engine.keyspace.Keyspace;
+import dev.millrace.engine.keyspace.SkippedData;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.pipeline.Dispatcher;
 import dev.millrace.engine.pipeline.Unsupported;
@@ -79,6 +80,7 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
   private final Runnable afterEach;
   private final CommandLookup lookup;
 
+  private final SkippedData skippedData;
   private final boolean skipsAbsentTypes;
   private final List<StreamBatch> batches = new ArrayList<>();
   private long commands;
@@ -115,7 +117,8 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
     this.afterEach = afterEach;
     this.lookup = lookup;
     this.defrag = keyspace.defrag();
-    this.skipsAbsentTypes = keyspace.skipped().isAllowed();
+    this.skippedData = keyspace.skipped();
+    this.skipsAbsentTypes = skippedData.isAllowed();
     this.applier = new StreamApplier(dispatcher, client, keyspace, clockMillis, this);
     for (int i = 0; i < BATCHES; i++) {
       batches.add(new StreamBatch());
@@ -268,10 +271,13 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
 
   @Override
   public void unsupported(String description, boolean isPartlyApplied) throws IOException {
-    boolean isMaster = origin == Origin.MASTER;
-    stopOrSkip(
-        isMaster && !skipsAbsentTypes ? description + HOW_TO_SKIP : description,
-        origin == Origin.REPLICA || (isMaster && skipsAbsentTypes));
+    if (origin == Origin.MASTER) {
+      // An earlier release has stored the commands of types that it skipped.
+      boolean skips = skipsAbsentTypes || skippedData.withholdsLaterTypes();
+      stopOrSkip(skips ? description : description + HOW_TO_SKIP, skips);
+    } else {
+      stopOrSkip(description, origin == Origin.REPLICA);
+    }
     skipped++;
   }
 

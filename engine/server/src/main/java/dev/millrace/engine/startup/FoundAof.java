@@ -13,6 +13,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.persistence.AbandonedMark;
 import dev.millrace.engine.persistence.DumpIdentity;
 import dev.millrace.engine.persistence.DumpNote;
+import dev.millrace.engine.persistence.ForeignDumps;
 import dev.millrace.engine.pipeline.NeutralCommands;
 import dev.millrace.engine.recovery.RdbAux;
 import dev.millrace.engine.recovery.RdbHistory;
@@ -50,6 +51,7 @@ final class FoundAof {
   private final @Nullable Map<String, String> dumpAux;
 
   private List<SegmentName> segments = List.of();
+  private @Nullable Path newestBase;
   private long end;
   private boolean isChanging;
   private @Nullable List<LedgerRecord> records;
@@ -108,13 +110,6 @@ final class FoundAof {
     return order() == Order.NEWER || (order() == Order.AHEAD && !AbandonedMark.isDeniedBy(aux));
   }
 
-  /** Whether the last commands of the AOF are known to have come from a master. */
-  boolean endsAsReplica() {
-    ReplicationHistory history = LedgerState.of(records()).history();
-    return history != null
-        && !(history.idIsOwn() && history.writerAt(end - 1).equals(history.id()));
-  }
-
   /** Returns whether the AOF has a base or a write. */
   private boolean readOwnFiles() throws IOException {
     if (!Files.isDirectory(location)) {
@@ -123,6 +118,8 @@ final class FoundAof {
     FileSegmentStore store = FileSegmentStore.existing(location);
     LogFiles files = LogFiles.list(store);
     segments = files.segments();
+    newestBase =
+        files.bases().isEmpty() ? null : location.resolve(files.bases().getLast().fileName());
     for (SegmentName name : segments) {
       end = Math.max(end, name.startOffset() + Files.size(location.resolve(name.fileName())));
     }
@@ -153,7 +150,8 @@ final class FoundAof {
     }
     if (history == null) {
       // The disk may have failed under an AOF that was turned off for that reason.
-      return (isMarked || AbandonedMark.isIn(aux)) && saved != null && saved.offset() > end
+      boolean isAbandoned = isMarked || AbandonedMark.isIn(aux);
+      return isAbandoned && saved != null && saved.offset() > end && !precedesBase(aux)
           ? Order.AHEAD
           : Order.OLDER;
     }
@@ -177,6 +175,11 @@ final class FoundAof {
     // A dump has only whole seconds. An AOF that is in use wins a tie.
     boolean isNewer = savedSeconds(aux) >= (isMarked ? lastSeconds : lastSeconds + 1);
     return isNewer && !hasUndatedEnd ? Order.NEWER : Order.OLDER;
+  }
+
+  /** An AOF that begins with a dump counts from offset 0, whatever that dump's offset is. */
+  private boolean precedesBase(Map<String, String> aux) {
+    return newestBase != null && ForeignDumps.isNamedBy(RdbAux.ifReadable(newestBase, config), aux);
   }
 
   /** Pings and published messages are not writes. What cannot be read may be one. */

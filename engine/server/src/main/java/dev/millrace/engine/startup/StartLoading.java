@@ -8,6 +8,7 @@ import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.core.KeyLoadDelay;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.PausedExpiry;
+import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.following.Following;
 import dev.millrace.engine.persistence.ForeignDumps;
 import dev.millrace.engine.persistence.Storage;
@@ -37,6 +38,7 @@ public final class StartLoading implements LoadProgress {
   private final ForeignDumps dumps;
   private final RoleAtStart role;
   private final Loading loading;
+  private final ReplicaCondition condition;
   private final PausedExpiry pausedExpiry;
   private final Runnable serveOthers;
   private final CompletableFuture<Boolean> done = new CompletableFuture<>();
@@ -71,6 +73,7 @@ public final class StartLoading implements LoadProgress {
     this.dumps = storage.dumps();
     this.role = new RoleAtStart(following);
     this.loading = core.loading();
+    this.condition = core.condition();
     this.pausedExpiry = pausedExpiry;
     this.serveOthers = serveOthers;
     loading.begin(Loading.Kind.BLOCKING, startup.bytes(config), dataset.clock.getAsLong());
@@ -146,6 +149,13 @@ public final class StartLoading implements LoadProgress {
     steps++;
     if (steps % STEPS_PER_POLL == 0) {
       poll();
+    }
+  }
+
+  @Override
+  public void skippedWrite() {
+    if (config.replication.replicaof.value().isSet()) {
+      condition.lostWrite("a write that this server does not support");
     }
   }
 

@@ -142,7 +142,6 @@ public record Startup(
     RedisLogImport.finishInterrupted(environment, config);
     new StartChoice(environment, config).withAof();
     AbandonedMark.clear(config.persistence.logDirectory());
-    dropOutdatedLimit(config);
     RedisLog redisLog = RedisLog.find(config);
     if (redisLog != null) {
       return ofRedisLog(environment, redisLog);
@@ -163,19 +162,6 @@ public record Startup(
     } catch (AnnotatedLogException e) {
       LOG.info("a redis-server has appended to the Millrace AOF in {}", e.file());
       return ofRedisLog(environment, RedisLog.fromManifest(config));
-    }
-  }
-
-  /**
-   * A master obeys the limit of a delayed replica only if it has not written since, or it would
-   * discard acknowledged writes. Recovery changes the replication ID, by which this is decided.
-   */
-  private static void dropOutdatedLimit(Config config) throws IOException {
-    Path directory = config.persistence.logDirectory();
-    if (!config.replication.replicaof.value().isSet()
-        && DelayAtStart.hasLimit(config)
-        && !new FoundAof(config, directory, false).endsAsReplica()) {
-      DelayAtStart.dropLimit(config);
     }
   }
 

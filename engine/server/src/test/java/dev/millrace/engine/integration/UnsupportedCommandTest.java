@@ -13,6 +13,7 @@ import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.engine.testing.ScriptedMaster;
+import dev.millrace.process.ServerProcess;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -408,7 +409,7 @@ class UnsupportedCommandTest {
   }
 
   @Test
-  void startupShouldSkipUnsupportedCommandsInAnAofWrittenByMillrace() throws IOException {
+  void aReplicaThatSkipsAnUnsupportedCommandOfItsAofShouldNotBePromotable() throws IOException {
     try (InProcessServer server = InProcessServer.start(directory)) {
       server.client().call("SET", "k", "old");
       server.stop();
@@ -416,11 +417,15 @@ class UnsupportedCommandTest {
           Segments.of(server.logDirectory()).getLast(),
           bytes(LATER_OPTION + ";SET after 1"),
           StandardOpenOption.APPEND);
-
-      server.restart();
-
-      assertThat(server.client().text("GET", "k")).isEqualTo("old");
-      assertThat(server.client().text("GET", "after")).isEqualTo("1");
+    }
+    try (InProcessServer replica =
+        InProcessServer.start(
+            directory, "--replicaof", "127.0.0.1", Integer.toString(ServerProcess.freePort()))) {
+      assertThat(replica.client().text("GET", "k")).isEqualTo("old");
+      assertThat(replica.client().text("GET", "after")).isEqualTo("1");
+      assertThat(replica.infoNumber("replication", "slave_priority")).isZero();
+      replica.stop();
+      assertThat(directory.resolve("appendonlydir.differs")).exists();
     }
   }
 }

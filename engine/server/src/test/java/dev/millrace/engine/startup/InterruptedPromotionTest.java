@@ -1,6 +1,5 @@
 package dev.millrace.engine.startup;
 
-import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,13 +9,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A delayed replica that stands before a mistake, and is started as a master. */
 @Tag("slow")
 class InterruptedPromotionTest {
+  private static final String LIMIT_FILE = "appendonlydir.until";
+
   private static SimulatedServer delayedReplicaOf(SimulatedServer master) {
     SimulatedServer replica = SimulatedServer.start("repl-apply-delay 3600", "appendfsync always");
     replica.follow(master);
@@ -35,9 +35,8 @@ class InterruptedPromotionTest {
   @ParameterizedTest
   @ValueSource(strings = {"offset", "offset within the mistake", "time", "configuration"})
   @Simulated
-  void aCrashAtAnyStepOfThePromotionShouldNotReplayTheMistake(String limit) {
-    // A limit of the configuration is on disk only after the promotion's first steps.
-    for (int step = limit.equals("configuration") ? 12 : 0; step < 40; step += 3) {
+  void aCrashAtAnyStepOfThePromotionShouldNotReplayTheMistake(String limit) throws IOException {
+    for (int step = 0; step < 40; step += 3) {
       SimulatedServer master = SimulatedServer.start();
       SimulatedServer replica = delayedReplicaOf(master);
       long now = replica.host.currentTimeMillis();
@@ -61,6 +60,13 @@ class InterruptedPromotionTest {
       master.kill();
       replica.disk.device().repair();
 
+      Path file = replica.directory().resolve(LIMIT_FILE);
+      boolean isRecorded = Files.exists(file) && Files.readString(file).split(" ", -1).length == 3;
+      if (!isRecorded && !replica.log().contains("started a new AOF")) {
+        // The promotion has left no trace.
+        assertThat(step).isLessThan(12);
+        continue;
+      }
       replica.restart();
       assertThat(replica.client().text("APPEND", "k", "!")).as("step %d", step).isEqualTo("5");
       replica.kill();
@@ -70,25 +76,30 @@ class InterruptedPromotionTest {
     }
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
   @Simulated
-  void aLimitThatOutlivesThePromotionShouldDiscardNoWriteOfTheNewMaster() throws IOException {
+  void withoutAPromotionAMasterShouldNeitherDiscardNorApplyWhatIsHeldBack(boolean byTime)
+      throws IOException {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica = delayedReplicaOf(master);
-    replica.client().text("MILLRACE", "APPLY", "UNTIL", master.offset() + 1000);
-    catchUp(replica, master);
-    Path file = replica.directory().resolve("appendonlydir.until");
-    byte[] limit = Files.readAllBytes(file);
-    assertThat(replica.client().text("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
-    replica.client().text("SET", "later", "v".repeat(2000));
-    eventually(() -> !Files.exists(file));
-    replica.kill();
-    Files.write(file, limit);
-
-    for (int i = 0; i < 2; i++) {
-      replica.restart();
-      assertThat(replica.client().text("STRLEN", "later")).isEqualTo("2000");
-      replica.kill();
+    if (byTime) {
+      replica.client().text("MILLRACE", "APPLY", "UNTIL", "TIME", replica.host.currentTimeMillis());
+    } else {
+      replica.client().text("MILLRACE", "APPLY", "UNTIL", master.offset());
     }
+    sleepMillis(100);
+    master.client().text("SET", "k", "held back");
+    catchUp(replica, master);
+    replica.stop();
+
+    assertThat(replica.refusedRestart()).contains("holds back writes", LIMIT_FILE);
+    replica.restart(master.replicaOf());
+    catchUp(replica, master);
+    assertThat(replica.client().text("GET", "k")).isEqualTo("kept");
+    replica.stop();
+    Files.delete(replica.directory().resolve(LIMIT_FILE));
+    replica.restart();
+    assertThat(replica.client().text("GET", "k")).isEqualTo("held back");
   }
 }

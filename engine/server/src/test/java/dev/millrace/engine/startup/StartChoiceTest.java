@@ -192,6 +192,12 @@ class StartChoiceTest {
 
     server.restart("appendonly yes");
     assertThat(server.client().text("GET", "other")).isEqualTo("v");
+
+    // The new AOF counts from offset 0, and must not look older for lack of a ledger.
+    run(server, "SET k x");
+    server.kill();
+    server.disk.remove(server.logDirectory().toString(), "ledger");
+    assertThat(valueAfterRestart(server, "appendonly yes")).isEqualTo("x");
   }
 
   @Test

@@ -2,7 +2,6 @@ package dev.millrace.engine.following.delay;
 
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.following.state.LineFile;
-import dev.millrace.engine.statefile.StateFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -10,12 +9,14 @@ import java.nio.file.Path;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Persists a delayed replica's {@link ApplyLimit}. Operators set the limit to stop before a bad
  * write, so a restart must not forget it. The file {@code <AOF directory>.until} holds the offset
- * and the time, separated by a space. The file exists only while a limit is set.
+ * and the time, separated by a space. The file exists only while a limit is set. A promotion sets
+ * the offset to that of the dataset, and adds the offset at which the AOF ends.
  *
  * <p>Owned by: executor thread; a background thread writes the file.
  */
@@ -31,30 +32,37 @@ public final class ApplyLimitFile implements AutoCloseable {
             environment, pathBeside(logDirectory), "MILLRACE APPLY UNTIL", owner, clockMillis);
   }
 
-  private static Path pathBeside(Path logDirectory) {
+  static Path pathBeside(Path logDirectory) {
     return logDirectory.resolveSibling(logDirectory.getFileName() + ".until");
   }
 
   /** Reads the limit saved by the previous run. Performs blocking I/O. */
   public static ApplyLimit read(Path logDirectory) throws IOException {
-    Path path = pathBeside(logDirectory);
-    if (!Files.exists(path)) {
-      return ApplyLimit.NONE;
-    }
-    String text = Files.readString(path, StandardCharsets.ISO_8859_1).strip();
-    int space = text.indexOf(' ');
-    try {
-      return new ApplyLimit(
-          Long.parseLong(text, 0, space, 10), Long.parseLong(text.substring(space + 1)));
-    } catch (NumberFormatException | IndexOutOfBoundsException e) {
-      throw new IOException(
-          path + " is corrupt: delete it, and set repl-apply-until if this replica must stop", e);
-    }
+    long[] numbers = readNumbers(logDirectory);
+    return new ApplyLimit(numbers[0], numbers[1]);
   }
 
-  /** Deletes the limit saved by the previous run. Performs blocking I/O. */
-  static void delete(Path logDirectory) throws IOException {
-    new StateFile(pathBeside(logDirectory)).write(null);
+  /** Where the AOF ended when the previous run began a promotion; -1 if it began none. */
+  static long readPromotedEnd(Path logDirectory) throws IOException {
+    long[] numbers = readNumbers(logDirectory);
+    return numbers.length > 2 ? numbers[2] : -1;
+  }
+
+  private static long[] readNumbers(Path logDirectory) throws IOException {
+    Path path = pathBeside(logDirectory);
+    if (!Files.exists(path)) {
+      return new long[] {ApplyLimit.NONE.offset(), ApplyLimit.NONE.millis()};
+    }
+    String[] words = Files.readString(path, StandardCharsets.ISO_8859_1).strip().split(" ", -1);
+    try {
+      if (words.length >= 2) {
+        return Stream.of(words).mapToLong(Long::parseLong).toArray();
+      }
+    } catch (NumberFormatException e) {
+      // Reported below.
+    }
+    throw new IOException(
+        path + " is corrupt: delete it, and set repl-apply-until if this replica must stop");
   }
 
   /** Initializes the limit with the result of {@link #read}. */
@@ -86,11 +94,17 @@ public final class ApplyLimitFile implements AutoCloseable {
     file.writeIfDue();
   }
 
+  /** Records a promotion at {@code offset}, which discards the AOF from there to {@code end}. */
+  void promoting(long offset, long end) {
+    limit = new ApplyLimit(offset, ApplyLimit.NONE.millis());
+    file.set(limit.offset() + " " + limit.millis() + " " + end);
+  }
+
   boolean hasLimit() {
     return !limit.equals(ApplyLimit.NONE);
   }
 
-  void replace(ApplyLimit next) {
+  private void replace(ApplyLimit next) {
     limit = next;
     file.set(next.equals(ApplyLimit.NONE) ? null : next.offset() + " " + next.millis());
   }

@@ -195,14 +195,11 @@ public final class Delay implements AutoCloseable {
     position.setDelayed(delayedApply);
   }
 
-  /**
-   * Called before a promotion. Saves the exact offset of a dataset that stands at its limit, for a
-   * start that has to repeat the promotion.
-   */
+  /** Records a promotion at the limit, so that the start after a crash completes it. */
   public void promoting() {
     DelayedApply applying = delayedApply();
     if (applying != null && !applying.isCaughtUp() && !applying.limit().equals(ApplyLimit.NONE)) {
-      limitFile.replace(new ApplyLimit(applying.appliedOffset(), Long.MAX_VALUE));
+      limitFile.promoting(applying.appliedOffset(), stream.offset());
     }
   }
 

@@ -5,14 +5,14 @@ import dev.millrace.aof.format.OffsetTime;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.persistence.ArrivalTimes;
 import dev.millrace.engine.pipeline.Clock;
-import dev.millrace.engine.recovery.UnitScanner;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Determines how much of its AOF a delayed replica ({@code repl-apply-delay}) applies at startup.
- * Its limit also holds for a start as a master, which then completes the promotion.
+ * Determines how much of its AOF a delayed replica ({@code repl-apply-delay}) applies at startup. A
+ * start as a master never passes its limit: it completes an interrupted promotion, or refuses.
  */
 public final class DelayAtStart {
   private DelayAtStart() {}
@@ -31,16 +31,6 @@ public final class DelayAtStart {
     return wanted && !config.persistence.appendonly.value()
         ? "repl-apply-delay requires the AOF: set appendonly yes"
         : null;
-  }
-
-  /** Whether an earlier run has left a limit. */
-  public static boolean hasLimit(Config config) throws IOException {
-    return !ApplyLimitFile.read(config.persistence.logDirectory()).equals(ApplyLimit.NONE);
-  }
-
-  /** Deletes the limit of an earlier run. */
-  public static void dropLimit(Config config) throws IOException {
-    ApplyLimitFile.delete(config.persistence.logDirectory());
   }
 
   /**
@@ -67,19 +57,25 @@ public final class DelayAtStart {
   }
 
   private static long promotedOffset(Config config, SegmentedLog log, long now) throws IOException {
-    ApplyLimit saved = ApplyLimitFile.read(config.persistence.logDirectory());
+    Path directory = config.persistence.logDirectory();
+    ApplyLimit limit = ApplyLimitFile.read(directory);
     long end = log.writtenOffset();
     long base = log.bases().isEmpty() ? log.held().start() : log.bases().getFirst().offset();
-    // A limit before the base is older than a full sync.
-    if (saved.equals(ApplyLimit.NONE) || saved.offset() < base) {
+    // A limit before the base is older than a full sync or a promotion.
+    if (limit.equals(ApplyLimit.NONE) || limit.offset() < base || base == end) {
       return end;
     }
-    List<OffsetTime> times = log.ledgerEvents().times();
-    ApplyLimit limit = saved.atStart(times, base, now);
-    long received = ArrivalTimes.of(times, end, now).offsetAt(limit.millis());
-    return limit.offset() < received
-        ? log.lastBoundary(new UnitScanner(), limit.offset())
-        : received;
+    if (end <= ApplyLimitFile.readPromotedEnd(directory)) {
+      return Math.min(end, limit.offset());
+    }
+    if (limit.offset() < end || limit.millis() < now) {
+      throw new IOException(
+          "MILLRACE APPLY UNTIL holds back writes of this AOF, but the server is not set up as a"
+              + " replica. To keep them back, start it as the delayed replica again, and promote it."
+              + " To apply them, delete "
+              + ApplyLimitFile.pathBeside(directory));
+    }
+    return end;
   }
 
   private static long lastNotAfter(SegmentedLog log, long until) throws IOException {
