@@ -47,6 +47,9 @@ final class StreamAhead implements AutoCloseable {
   private boolean closed;
   private @Nullable IOException failure;
 
+  /** Read without the monitor, which a thread may hold while it waits for the disk (law L6). */
+  private volatile long bufferedBytes;
+
   /**
    * Creates an empty buffer; {@link #start} starts reading.
    *
@@ -74,8 +77,8 @@ final class StreamAhead implements AutoCloseable {
   }
 
   /** The number of buffered bytes not yet consumed. */
-  synchronized long bufferedBytes() {
-    return written - taken;
+  long bufferedBytes() {
+    return bufferedBytes;
   }
 
   /** Stops buffering after the read in progress. Called once the RDB is loaded. */
@@ -102,6 +105,7 @@ final class StreamAhead implements AutoCloseable {
     ByteBuffer buffer = ByteBuffer.wrap(into, offset, (int) Math.min(length, written - taken));
     int n = file.read(buffer, taken);
     taken += n;
+    bufferedBytes = written - taken;
     if (taken == written) {
       taken = 0;
       written = 0;
@@ -166,6 +170,7 @@ final class StreamAhead implements AutoCloseable {
     while (bytes.hasRemaining()) {
       written += file.write(bytes, written);
     }
+    bufferedBytes = written - taken;
     notifyAll();
     return !stopping;
   }
