@@ -114,7 +114,7 @@ public final class DatasetPosition {
    * Whether the dataset matches {@link #offset}, so that a snapshot may be labelled with that
    * offset.
    */
-  boolean mayBeSaved() {
+  public boolean mayBeSaved() {
     return condition.mayBeSaved();
   }
 

@@ -11,6 +11,7 @@ import dev.millrace.engine.persistence.AofLifeCycle;
 import dev.millrace.engine.persistence.BaseRequests;
 import dev.millrace.engine.persistence.Bases;
 import dev.millrace.engine.persistence.CurrentAof;
+import dev.millrace.engine.persistence.DatasetPosition;
 import dev.millrace.engine.persistence.Snapshots;
 import dev.millrace.engine.persistence.StreamStore;
 import dev.millrace.engine.pipeline.ReplicationStream;
@@ -18,7 +19,6 @@ import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.snapshot.SnapshotOutcome;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +36,9 @@ import org.slf4j.LoggerFactory;
  * data to another server. If a new snapshot does not fit on disk, it is written to memory. If that
  * fails too, the newest existing snapshot is sent, followed by all later writes, except to a {@link
  * PromotableStockReplicas stock replica that could be promoted} meanwhile.
+ *
+ * <p>A client that reads no stream never gets a base that is older than the dataset. If no base can
+ * be taken, as on a delayed replica, its snapshot is written to memory too.
  *
  * <p>Owned by: executor thread.
  */
@@ -110,9 +113,10 @@ public final class FullSyncs implements Slice {
   private final Snapshots snapshots;
   private final CurrentAof log;
   private final ReplicationStream stream;
+  private final DatasetPosition position;
   private final AofLifeCycle lifeCycle;
   private final BaseRequests requests;
-  private final BooleanSupplier mayTakeBase;
+
   private final GrowingRule growingRule;
   private final SkippedData skipped;
   private final List<Pending> queue = new ArrayList<>();
@@ -128,11 +132,7 @@ public final class FullSyncs implements Slice {
    */
   private Source source = Source.NEW_BASE;
 
-  /**
-   * Serves full syncs from the base snapshots of {@code store}.
-   *
-   * @param mayTakeBase whether the dataset may be snapshotted now
-   */
+  /** Serves full syncs from the base snapshots of {@code store}. */
   FullSyncs(
       Bases bases,
       MemorySyncs inMemory,
@@ -140,7 +140,6 @@ public final class FullSyncs implements Slice {
       StreamStore store,
       AofLifeCycle lifeCycle,
       BaseRequests requests,
-      BooleanSupplier mayTakeBase,
       GrowingRule growingRule,
       SkippedData skipped) {
     this.bases = bases;
@@ -150,7 +149,7 @@ public final class FullSyncs implements Slice {
     this.stream = store.stream();
     this.lifeCycle = lifeCycle;
     this.requests = requests;
-    this.mayTakeBase = mayTakeBase;
+    this.position = store.position();
     this.growingRule = growingRule;
     this.skipped = skipped;
   }
@@ -197,7 +196,7 @@ public final class FullSyncs implements Slice {
 
   /** Whether a base snapshot may be taken now. */
   boolean mayTakeBase() {
-    return mayTakeBase.getAsBoolean();
+    return position.mayTakeBase();
   }
 
   /** Builds an empty RDB whose header has the given replication offset. */
@@ -250,8 +249,10 @@ public final class FullSyncs implements Slice {
       joinRunningBase();
     } else if (serveNewest(queue.getFirst().waiter, false)) {
       queue.removeFirst();
-    } else if (mayTakeBase.getAsBoolean()) {
+    } else if (mayTakeBase()) {
       serveAnother(log.require(), nowMillis);
+    } else if (queue.getFirst().waiter.isRdbOnly()) {
+      serveWithoutBase(log.require());
     }
     return false;
   }
@@ -276,7 +277,7 @@ public final class FullSyncs implements Slice {
     Source next = source == Source.NEW_BASE && lacksDisk ? Source.MEMORY : source;
     if (next == Source.OLD_BASE) {
       source = Source.NEW_BASE;
-      if (!first.isRdbOnly() && serveNewest(first, true)) {
+      if (serveNewest(first, true)) {
         queue.removeFirst();
         return;
       }
@@ -289,6 +290,8 @@ public final class FullSyncs implements Slice {
         bases.join(new BaseListener(queue.removeFirst().waiter, null));
       }
     } else if (!inMemory.isBusy()) {
+      LOG.warn(
+          "The AOF's volume cannot take a new base: writing the snapshot for a full sync to memory");
       List<Waiter> all = queue.stream().map(Pending::waiter).toList();
       queue.clear();
       inMemory.serve(
@@ -299,11 +302,39 @@ public final class FullSyncs implements Slice {
     }
   }
 
+  /** Serves the first client from memory, because the AOF cannot take a base at this offset. */
+  private void serveWithoutBase(SegmentedLog open) {
+    if (!position.mayBeSaved() || inMemory.isBusy()) {
+      // The replicas behind it may be able to use an old base.
+      queue.add(queue.removeFirst());
+      return;
+    }
+    Waiter first = queue.removeFirst().waiter;
+    try (Pin pin = open.pinForReader(position.offset())) {
+      if (pin == null) {
+        first.failed("the AOF no longer reaches back to the dataset's offset");
+        return;
+      }
+      LOG.info(
+          "The AOF cannot take a base at offset {}: writing the RDB to memory", position.offset());
+      inMemory.serve(open, List.of(first), _ -> {});
+    }
+  }
+
+  /**
+   * Whether a base has all that the dataset had at {@code offset}. On a replica the offsets cannot
+   * show that, because the writes of its own clients do not advance them.
+   */
+  private boolean isCurrent(long baseOffset, long offset) {
+    return !stream.isFollowing() && baseOffset >= offset;
+  }
+
   private void joinRunningBase() {
     long snapshotOffset = bases.cutOffset();
     for (Pending pending : List.copyOf(queue)) {
-      long missing = pending.offset - snapshotOffset;
-      if (missing <= (pending.waiter.isRdbOnly() ? 0 : SHARE_GAP_BYTES_MAX)) {
+      if (pending.waiter.isRdbOnly()
+          ? isCurrent(snapshotOffset, pending.offset)
+          : pending.offset - snapshotOffset <= SHARE_GAP_BYTES_MAX) {
         queue.remove(pending);
         bases.join(new BaseListener(pending.waiter, null));
       }
@@ -323,7 +354,10 @@ public final class FullSyncs implements Slice {
     BaseInfo newest = all.get(0);
     // Any other base may be a copy of a foreign file, in a version that the replica cannot read.
     boolean isReusable = bases.wrote(newest) && newest.offset() >= stream.changesEnd();
-    if (!evenIfOld && !isReusable && mayTakeBase.getAsBoolean()) {
+    if (!evenIfOld && !isReusable && mayTakeBase()) {
+      return false;
+    }
+    if (waiter.isRdbOnly() && !(isReusable && isCurrent(newest.offset(), stream.changesEnd()))) {
       return false;
     }
     if (waiter.needsCurrentBase() && newest.offset() < stream.changesEnd()) {

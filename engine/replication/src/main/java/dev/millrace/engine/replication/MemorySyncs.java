@@ -23,9 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves full syncs from an in-memory snapshot when the disk has no space for one. Only one such
- * snapshot exists at a time (law L7). All replicas that are waiting when the snapshot starts share
- * it.
+ * Serves full syncs from an in-memory snapshot when the AOF cannot take one. Only one such snapshot
+ * exists at a time (law L7). All replicas that are waiting when the snapshot starts share it.
  *
  * <p>Owned by: executor thread.
  */
@@ -75,8 +74,7 @@ final class MemorySyncs {
       SegmentedLog log,
       List<FullSyncs.Waiter> replicas,
       Consumer<SnapshotOutcome.Result> whenEnded) {
-    LOG.warn(
-        "The AOF's volume cannot take a new base: writing the snapshot for a full sync to memory");
+
     if (!stream.isFollowing()) {
       // Force a SELECT, so that the replicas know the database of the next write. A snapshot on
       // disk does not need this step: it starts a new AOF segment, which begins with a SELECT.

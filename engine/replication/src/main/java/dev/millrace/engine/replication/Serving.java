@@ -83,7 +83,7 @@ public final class Serving implements AutoCloseable {
             store,
             storage.lifeCycle(),
             storage.baseRequests(),
-            store.position()::mayTakeBase,
+
             // A replica loads a smaller RDB in another way, for which it needs the length.
             bytes -> Loading.isVisibleToClients(config, bytes),
             core.dataset().keyspace.skipped());
