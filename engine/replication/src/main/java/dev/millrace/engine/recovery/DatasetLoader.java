@@ -160,6 +160,7 @@ public final class DatasetLoader {
    */
   int replay(CommandLookup lookup, ReplaySource source) throws IOException {
     // Do not expire keys by the clock during replay; the AOF contains their deletions.
+    ExpiryMode before = dataset.keyspace.expiryMode();
     dataset.keyspace.expiryMode(ExpiryMode.IGNORE);
     Dispatcher dispatcher =
         new Dispatcher(
@@ -183,9 +184,10 @@ public final class DatasetLoader {
       source.replayInto(replay);
     } finally {
       dataset.dispatching.setReplaying(null);
+      dataset.keyspace.expiryMode(before);
     }
     dataset.keyspace.skipped().logTotals();
-    dataset.keyspace.expiryMode(ExpiryMode.DELETE);
+    
     int database = dataset.internal.database();
     dataset.internal.select(0);
     commands.all().forEach(command -> command.statistics().reset());
@@ -252,6 +254,9 @@ public final class DatasetLoader {
             .afterEachKey(fileProgress::afterEach);
     boolean checksum = config.persistence.rdbchecksum.value();
     long bytes;
+    // In any other mode, a replica would take each TTL for one that it must enforce itself.
+    ExpiryMode before = dataset.keyspace.expiryMode();
+    dataset.keyspace.expiryMode(ExpiryMode.IGNORE);
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
         RdbReadAhead ahead =
             new RdbReadAhead(
@@ -272,6 +277,8 @@ public final class DatasetLoader {
               + UserData.forLog(e.reply()));
     } catch (RdbFormatException | UndecodableException e) {
       throw new IOException(file + ": " + e.getMessage(), e);
+    } finally {
+      dataset.keyspace.expiryMode(before);
     }
     boolean kept = expiredBefore == KeyspaceLoader.KEEP_EXPIRED;
     // Do not report expired keys as loaded, because clients cannot see them. They stay in memory

@@ -1,5 +1,7 @@
 package dev.millrace.engine.server;
 
+import dev.millrace.engine.snapshot.KeyspaceLoader;
+import dev.millrace.engine.keyspace.LocalExpiries;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.script.Libraries;
@@ -32,19 +34,28 @@ final class DatasetReload {
   }
 
   /** Deletes all keys and function libraries; the reload restores both. */
-  void clear() {
+  private void clear() {
     dataset.keyspace.flush(false);
     libraries.flush();
   }
 
   /**
-   * Loads the RDB file into the current dataset.
+   * Loads the RDB file. Expired keys are loaded too, because only a master may delete them, and it
+   * must propagate each deletion.
    *
+   * @param flush whether to delete the current data first
    * @param merge whether the file's libraries replace existing ones
    */
-  void addRdb(boolean merge) throws IOException {
-    dataset.clock.refresh();
-    loader.loadRdbFile(dataset.clock.wallMillis(), source -> libraries.load(source, merge));
+  void loadRdb(boolean flush, boolean merge) throws IOException {
+    LocalExpiries own = new LocalExpiries(dataset.keyspace);
+    if (flush) {
+      clear();
+    }
+    try {
+      loader.loadRdbFile(KeyspaceLoader.KEEP_EXPIRED, source -> libraries.load(source, merge));
+    } finally {
+      own.restore();
+    }
   }
 
   /** Replaces the dataset with the contents of a redis-server AOF. */

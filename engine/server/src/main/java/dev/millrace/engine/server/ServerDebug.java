@@ -70,10 +70,7 @@ final class ServerDebug implements DebugActions {
 
   private void load(boolean flush, boolean merge, Consumer<@Nullable String> ended) {
     try {
-      if (flush) {
-        dataset.clear();
-      }
-      dataset.addRdb(merge);
+      dataset.loadRdb(flush, merge);
       ended.accept(null);
     } catch (IOException e) {
       ended.accept("Error trying to load the RDB dump, check server logs: " + FileErrors.of(e));
