@@ -322,6 +322,7 @@ final class ClusterQueries {
     if (cluster.slots().isOpen(slot) || cluster.releases().isUnclaimed(slot)) {
       committed.hold(call.client());
     }
+    call.keyspace().recentChanges().readAll();
     return host.keys(slot);
   }
 

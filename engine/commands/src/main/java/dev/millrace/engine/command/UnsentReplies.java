@@ -1,5 +1,7 @@
 package dev.millrace.engine.command;
 
+import dev.millrace.engine.keyspace.RecentChanges;
+
 /**
  * What the replies of one client depend on, so that the reply gate can tell when they may be sent.
  *
@@ -16,6 +18,7 @@ public final class UnsentReplies {
   private Seen seen = Seen.NOTHING;
   private boolean gotMessage;
   private long awaitedOffset;
+  private long shownOffset;
   private int held;
 
   /**
@@ -49,6 +52,29 @@ public final class UnsentReplies {
 
   public void awaitedOffset(long offset) {
     awaitedOffset = offset;
+  }
+
+  /** Records that the output shows the writes up to an offset of {@link RecentChanges}. */
+  public void shows(long offset) {
+    shownOffset = Math.max(shownOffset, offset);
+  }
+
+  /** Returns the offset that the output shows, given where the stream's last write ends. */
+  public long settleShownOffset(long writesEnd) {
+    shownOffset = Math.min(shownOffset, writesEnd);
+    return shownOffset;
+  }
+
+  /** The offset of the last write that the current batch has made or seen; 0 without one. */
+  public long knownOffset() {
+    return seen == Seen.WRITES ? RecentChanges.UNSETTLED : Math.max(awaitedOffset, shownOffset);
+  }
+
+  /** Forgets what the batch has seen and written, once its last reply is on its way. */
+  public void batchEnded() {
+    seen = Seen.NOTHING;
+    awaitedOffset = 0;
+    shownOffset = 0;
   }
 
   /**

@@ -37,6 +37,7 @@ public final class Database {
   private final Keyspace keyspace;
   private final int index;
   private final EntryStore store;
+  private final RecentChanges changes;
   private final Recency recency;
   private final KeyspaceStatistics statistics;
   private final StringChange stringChange;
@@ -51,6 +52,7 @@ public final class Database {
     this.keyspace = keyspace;
     this.index = index;
     this.store = keyspace.store();
+    this.changes = store.changes;
     this.recency = keyspace.recency();
     this.statistics = keyspace.statistics();
     this.stringChange = new StringChange(store);
@@ -136,6 +138,7 @@ public final class Database {
    * this database. A flush frees the tree; until then its address does not change.
    */
   public long secondaryIndex(int type) {
+    changes.readAll();
     return tables.indexes().of(type);
   }
 
@@ -201,7 +204,7 @@ public final class Database {
 
   /** Returns the live entry or 0, without side effects. */
   public long findQuietly(long keyAddress, int keyLength, long hash) {
-    long entry = tables.find(keyAddress, keyLength, hash);
+    long entry = findIncludingExpired(keyAddress, keyLength, hash);
     return entry == 0 || keyspace.isExpired(entry) ? 0 : entry;
   }
 
@@ -212,17 +215,18 @@ public final class Database {
 
   /** Returns the entry, even if expired, or 0. Has no side effects. */
   public long findIncludingExpired(long keyAddress, int keyLength, long hash) {
+    changes.read(hash);
     return tables.find(keyAddress, keyLength, hash);
   }
 
   /** Whether the key is present but expired. Does not delete it. */
   public boolean isExpired(long keyAddress, int keyLength, long hash) {
-    long entry = findIncludingExpired(keyAddress, keyLength, hash);
+    long entry = tables.find(keyAddress, keyLength, hash);
     return entry != 0 && keyspace.isExpired(entry);
   }
 
   private long live(long keyAddress, int keyLength, long hash) {
-    long entry = tables.find(keyAddress, keyLength, hash);
+    long entry = findIncludingExpired(keyAddress, keyLength, hash);
     if (entry == 0 || !keyspace.isExpired(entry)) {
       return entry;
     }
@@ -504,6 +508,7 @@ public final class Database {
   public long flush(boolean lazily) {
     long removed = tables.size();
     store.edits++;
+    changes.changedAll();
     tables.clear(keyspace.lazyFree());
     if (!lazily) {
       keyspace.lazyFree().slice(FLUSH_NANOS);
@@ -525,6 +530,7 @@ public final class Database {
 
   void swapWith(Database other) {
     store.edits++;
+    changes.changedAll();
     EntryTables mine = tables;
     tables = other.tables;
     other.tables = mine;

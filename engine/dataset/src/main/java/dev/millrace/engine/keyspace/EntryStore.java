@@ -20,6 +20,8 @@ final class EntryStore {
   /** See {@link Keyspace#edits}. */
   long edits;
 
+  final RecentChanges changes = new RecentChanges();
+
   EntryStore(SlabAllocator memory) {
     this.memory = memory;
     types[Entry.STRING] = new StringType(memory, blockWalks);

@@ -79,8 +79,13 @@ class EntryTables implements AutoCloseable {
    * snapshot gets the old content.
    */
   final void aboutToChange(long hash) {
-    store.edits++;
+    countEdit(hash);
     preserve(hash);
+  }
+
+  private void countEdit(long hash) {
+    store.edits++;
+    store.changes.changed(hash);
   }
 
   /** Gives a running snapshot the entries with this hash. */
@@ -110,7 +115,7 @@ class EntryTables implements AutoCloseable {
 
   /** Adds an entry to all applicable tables. Its key must be absent. */
   final void link(long entry, long hash) {
-    store.edits++;
+    countEdit(hash);
     insertEntry(entry, hash);
     if (Entry.hasExpiry(entry)) {
       expiring.insert(entry, hash);
@@ -122,7 +127,7 @@ class EntryTables implements AutoCloseable {
 
   /** Removes the entry from all tables. The caller must free it. */
   final void unlink(long entry, long hash) {
-    store.edits++;
+    countEdit(hash);
     boolean removed = removeEntry(entry, hash);
     assert removed : "not an entry of this database";
     detach(entry);
@@ -145,7 +150,7 @@ class EntryTables implements AutoCloseable {
 
   /** Replaces an entry with another that has the same key. The caller must free the old one. */
   final void replace(long old, long entry, long hash) {
-    store.edits++;
+    countEdit(hash);
     replaceEntry(old, entry, hash);
     replaceExpiring(old, entry, hash);
     if (Entry.hasExpiringFields(old)) {

@@ -39,6 +39,7 @@ public final class KeyIteration {
 
   /** RANDOMKEY: a random live entry, or 0 if there is none. */
   public long randomKey() {
+    keyspace.recentChanges().readAll();
     EntryTables tables = database.tables();
     long triesMax = RANDOM_TRIES + tables.size() / KEYS_VISITED_PER_TRY;
     for (long tries = 1; tries <= triesMax && tables.size() > 0; tries++) {
@@ -74,6 +75,7 @@ public final class KeyIteration {
 
   /** KEYS: visits every live entry, and deletes none. The visitor must not change the keyspace. */
   public void forEach(EntryVisitor visitor) {
+    keyspace.recentChanges().readAll();
     batched = 0;
     database
         .tables()
@@ -104,6 +106,7 @@ public final class KeyIteration {
    * @return the next cursor, 0 at the end
    */
   public long scan(long cursor, EntryVisitor visitor) {
+    keyspace.recentChanges().readAll();
     EntryTables tables = database.tables();
     long next =
         tables.scan(

@@ -371,6 +371,11 @@ public final class Keyspace implements AutoCloseable {
     return store.blockWalks();
   }
 
+  /** The changes that the AOF may still lack, and the reads that have seen them. */
+  public RecentChanges recentChanges() {
+    return store.changes;
+  }
+
   /** The queue of memory to be freed incrementally. */
   public LazyFree lazyFree() {
     return lazyFree;
@@ -387,6 +392,7 @@ public final class Keyspace implements AutoCloseable {
     long start = clock.nanos();
     long fieldsBefore = statistics.expiredFields();
     int expired = 0;
+    store.changes.ignore(true);
     if (expiryMode == ExpiryMode.DELETE) {
       expired = activeExpiry.slice(budgetNanos);
     } else if (expiryMode == ExpiryMode.HIDE) {
@@ -394,6 +400,7 @@ public final class Keyspace implements AutoCloseable {
     } else {
       activeExpiry.clearBehind();
     }
+    store.changes.ignore(false);
     statistics.expiryNanos += clock.nanos() - start;
     statistics.activelyExpiredKeys += expired;
     statistics.activelyExpiredFields += statistics.expiredFields() - fieldsBefore;

@@ -15,9 +15,11 @@ import dev.millrace.engine.command.Route;
 import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.command.Transaction;
 import dev.millrace.engine.command.TransactionQueues;
+import dev.millrace.engine.command.UnsentReplies;
 import dev.millrace.engine.command.script.ScriptRunner;
 import dev.millrace.engine.command.transaction.TransactionRunner;
 import dev.millrace.engine.keyspace.LazyFree;
+import dev.millrace.engine.keyspace.RecentChanges;
 import dev.millrace.engine.memory.MemoryRefusedError;
 import dev.millrace.engine.pipeline.Gatekeeper.Context;
 import dev.millrace.engine.protocol.Request;
@@ -41,6 +43,7 @@ public final class Dispatcher implements AutoCloseable {
   private final Environment environment;
   private final Call call;
   private final LazyFree garbage;
+  private final RecentChanges recent;
   private final Effects effects;
   private final Effects.Sink sink;
   private final Admission admission;
@@ -84,6 +87,7 @@ public final class Dispatcher implements AutoCloseable {
     this.environment = environment;
     this.call = call;
     this.garbage = call.keyspace().lazyFree();
+    this.recent = call.keyspace().recentChanges();
     this.effects = effects;
     this.sink = sink;
     this.statistics = statistics;
@@ -338,6 +342,8 @@ public final class Dispatcher implements AutoCloseable {
     long edits = internalErrors.edits();
     int effectsBefore = effects.count();
     long allocated = garbage.allocationMark();
+    long seenByOuter = recent.takeSeenOffset();
+    recent.ignore(command.has(CommandFlag.READONLY));
     try {
       handler.run(call);
       // Errors inside EXEC are counted against the individual commands.
@@ -349,10 +355,14 @@ public final class Dispatcher implements AutoCloseable {
       streams.failed(client, request, command, error);
     }
     call.replyBytes(client.reply().bytesPending() - replyMark);
+    // In a script, the current client is its caller.
+    UnsentReplies unsent = Objects.requireNonNullElse(call.current(), client).unsent();
     if (countsAsWrite(client, command, effects.count() > effectsBefore)) {
-      // In a script, the current client is its caller.
-      Objects.requireNonNullElse(call.current(), client).unsent().ranWrite();
+      unsent.ranWrite();
     }
+    unsent.shows(recent.takeSeenOffset());
+    recent.saw(seenByOuter);
+    recent.ignore(false);
     call.end();
     garbage.payForAllocations(allocated);
     return failed;

@@ -7,6 +7,7 @@ import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.Pauses;
 import dev.millrace.engine.command.Pauses.Held;
 import dev.millrace.engine.keyspace.Keyspace;
+import dev.millrace.engine.keyspace.RecentChanges;
 import dev.millrace.engine.pipeline.Slices.Turn;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -33,6 +34,7 @@ public final class ExecutorLoop implements Runnable {
   private final Pauses pauses;
   private final ReplicationStream stream;
   private final ReplyGate gate;
+  private final RecentChanges changes;
   private final Clock clock;
   private final RoundOutput output;
   private final BackPressure backPressure;
@@ -50,7 +52,7 @@ public final class ExecutorLoop implements Runnable {
   /**
    * Creates the executor.
    *
-   * @param keyspace used for prefetching
+   * @param keyspace used for prefetching, and for its {@link RecentChanges}
    */
   public ExecutorLoop(
       RequestRing ring,
@@ -70,6 +72,7 @@ public final class ExecutorLoop implements Runnable {
     this.pauses = clients.pauses();
     this.stream = stream;
     this.gate = replies.gate();
+    this.changes = keyspace.recentChanges();
     this.clock = clock;
     FlowControl flow = new FlowControl(ring, clients, replies.bound(), clock);
     this.output = new RoundOutput(dispatcher, clients, stream, gate, flow);
@@ -181,6 +184,9 @@ public final class ExecutorLoop implements Runnable {
 
   private long nextWake(long now, boolean room) {
     long nextTick = ticks.dueNanos();
+    if (gate.order().holdsReads()) {
+      nextTick = Math.min(nextTick, now + ReadHold.CHECK_NANOS);
+    }
     long slicePauseNanos = slices.pauseNanos();
     if (slicePauseNanos >= 0) {
       return now + Math.min(slicePauseNanos, FINE_TICK_NANOS);
@@ -260,6 +266,7 @@ public final class ExecutorLoop implements Runnable {
 
   private void endRound() {
     dispatcher.flushEffects();
+    gate.settle(changes);
     roundEnd.run();
     // Release held replies again, because a replica's ACK may just have committed more writes.
     gate.release();

@@ -1,6 +1,7 @@
 package dev.millrace.engine.pipeline;
 
 import dev.millrace.engine.command.Client;
+import dev.millrace.engine.keyspace.RecentChanges;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.net.RequestBatch;
 import dev.millrace.engine.pipeline.CommitOffset.Reads;
@@ -38,6 +39,7 @@ public final class ReplyGate {
   private static final class Held {
     long offset = Long.MIN_VALUE;
     long ownWrite;
+    long shown;
     long ticket = Reads.NO_TICKET;
     long bytes;
     @Nullable Client client;
@@ -129,12 +131,12 @@ public final class ReplyGate {
     }
     // An offset beyond the end is from before a full sync.
     long ownWrite = client.unsent().awaitedOffset() <= offset ? client.unsent().awaitedOffset() : 0;
+    long shown = client.unsent().settleShownOffset(stream.writesEnd());
     client.unsent().gotMessage(false);
     // Remember that the client has read data until its whole request batch has run. A command may
     // read data now, then wait, and reply only in a later executor loop iteration.
     if (completes != null) {
-      client.unsent().sawData(false);
-      client.unsent().awaitedOffset(0);
+      client.unsent().batchEnded();
     }
     Connection connection = client.connection();
     if (connection == null) {
@@ -144,13 +146,14 @@ public final class ReplyGate {
     if (ticket == Reads.NO_TICKET
         && maySend(client, sawData, offset)
         && !(gotMessage && holdsMessage(offset))) {
-      order.beforeReply(connection, ownWrite);
+      order.beforeReply(connection, ownWrite, shown);
       client.reply().flush(completes, client.isClosing());
       return;
     }
     Held entry = spare.isEmpty() ? new Held() : spare.pop();
     entry.offset = offset;
     entry.ownWrite = ownWrite;
+    entry.shown = shown;
     entry.ticket = ticket;
     entry.client = client;
     entry.first = client.reply().take();
@@ -196,7 +199,7 @@ public final class ReplyGate {
 
   /** Sends held replies in order, and stops at the first one that must still wait. */
   void release() {
-    order.update();
+    updateOrder();
     if (held.isEmpty()) {
       return;
     }
@@ -209,10 +212,22 @@ public final class ReplyGate {
       Connection connection = connectionOf(entry);
       connection.addHeldBytes(-entry.bytes);
       // A full sync can put the end of the stream before the write.
-      order.beforeReply(connection, Math.min(entry.ownWrite, stream.offset()));
+      long end = stream.offset();
+      order.beforeReply(connection, Math.min(entry.ownWrite, end), Math.min(entry.shown, end));
       connection.send(entry.first, entry.completes, entry.closeAfter);
       recycle(entry);
     }
+  }
+
+  private void updateOrder() {
+    // With voters, this gate has held a read until the commit.
+    order.update(!stream.isFollowing() && !commit.isSynchronous());
+  }
+
+  /** Call when all changes to the dataset are in the replication stream. */
+  void settle(RecentChanges changes) {
+    updateOrder();
+    order.reads().settle(changes, stream.writesEnd());
   }
 
   public ReplyOrder order() {

@@ -5,10 +5,12 @@ import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.config.PersistenceSettings;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.net.HeldReplies;
+import java.util.function.LongSupplier;
 
 /**
  * Keeps Redis's order for a write: the AOF, then the sockets of the replicas that keep up, then the
- * reply ({@code aof-write-before-reply}, decision 0027).
+ * reply ({@code aof-write-before-reply}, decision 0027). A reply that only shows a write follows
+ * the AOF alone, within the limits of {@link ReadHold}.
  *
  * <p>Owned by: executor thread; any thread may call {@link #advanced} and {@link #isWaitingForAof}.
  */
@@ -45,18 +47,26 @@ public final class ReplyOrder {
   private final Clients clients;
   private final Aof aof;
   private final Runnable wakeJournal;
-  private final HeldReplies held = new HeldReplies(this::reachedOffset);
+  private final ReadHold reads;
+  private final HeldReplies held;
   private Recipients recipients = () -> Long.MAX_VALUE;
 
   // Read by the threads that release replies.
   private volatile Awaited awaited = Awaited.NOTHING;
 
   /** Creates the order for a server without replicas. */
-  public ReplyOrder(PersistenceSettings settings, Clients clients, Aof aof, Runnable wakeJournal) {
+  public ReplyOrder(
+      PersistenceSettings settings,
+      Clients clients,
+      Aof aof,
+      Runnable wakeJournal,
+      LongSupplier nanoTime) {
     this.settings = settings;
     this.clients = clients;
     this.aof = aof;
     this.wakeJournal = wakeJournal;
+    this.reads = new ReadHold(aof::writtenOffset);
+    this.held = new HeldReplies(this::reachedOffset, reads, nanoTime);
   }
 
   /** Sets the replicas' side. Only during startup. */
@@ -80,15 +90,15 @@ public final class ReplyOrder {
   }
 
   /**
-   * Closes the connections whose replies are still held, and returns their number. Their writes
-   * have run, so an error would invite a second execution.
+   * Closes the connections whose writes are still unacknowledged, and returns their number. Their
+   * writes have run, so an error would invite a second execution.
    */
   public int disconnectWaiting() {
     held.release();
     int closed = 0;
     for (Client client : clients.all()) {
       Connection connection = client.connection();
-      if (connection != null && connection.hasHeldReplies()) {
+      if (connection != null && connection.hasHeldWrite()) {
         connection.close();
         closed++;
       }
@@ -105,23 +115,42 @@ public final class ReplyOrder {
     };
   }
 
-  /** Decides what replies wait for. Call before they are sent. */
-  void update() {
+  /**
+   * Decides what replies wait for. Call before they are sent.
+   *
+   * @param mayHoldReads whether the server's role lets reads wait for the AOF
+   */
+  void update(boolean mayHoldReads) {
     Awaited next =
         !settings.writesBeforeReply()
             ? Awaited.NOTHING
             : aof.takesWrites() ? Awaited.AOF_AND_REPLICAS : Awaited.REPLICAS;
+    // Reads first, or a write could overtake a read of the same connection.
+    reads.turn(mayHoldReads && next == Awaited.AOF_AND_REPLICAS);
     if (next != awaited) {
       awaited = next;
     }
   }
 
+  ReadHold reads() {
+    return reads;
+  }
+
+  boolean holdsReads() {
+    return held.hasReads();
+  }
+
   /**
-   * Holds a connection's next reply, if necessary, for its client's write that ends at {@code
-   * offset}, which is 0 if there was none.
+   * Holds a connection's next reply, if necessary.
+   *
+   * @param ownWrite where its client's write ends; 0 if there was none
+   * @param shown where the last write that it shows ends; 0 if there is none
    */
-  void beforeReply(Connection connection, long offset) {
-    connection.holdNext(held, offset > 0 && offset > reachedOffset() ? offset : 0);
+  void beforeReply(Connection connection, long ownWrite, long shown) {
+    connection.holdNext(
+        held,
+        ownWrite > 0 && ownWrite > reachedOffset() ? ownWrite : 0,
+        shown > 0 && !reads.mayShow(shown, 0) ? shown : 0);
   }
 
   /** Called between the replies to a round's writes and the publication of those writes. */

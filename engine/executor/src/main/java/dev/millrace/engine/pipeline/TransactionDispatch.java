@@ -48,6 +48,8 @@ final class TransactionDispatch implements TransactionRunner {
       throw new CommandError("EXECABORT Transaction discarded because of previous errors.");
     }
     if (outer.watches().mustAbort(client.watcher())) {
+      // The reply shows a write, and the watcher has forgotten to which key.
+      outer.keyspace().recentChanges().readAll();
       errors.discardTransaction(client);
       client.reply().nullArray();
       return;

@@ -4,6 +4,7 @@ import dev.millrace.engine.command.FieldEvent;
 import dev.millrace.engine.command.KeyEventListener;
 import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
+import dev.millrace.engine.keyspace.RecentChanges;
 import dev.millrace.engine.memory.Memory;
 import java.util.function.IntSupplier;
 
@@ -44,7 +45,7 @@ public final class KeyspaceNotifications implements KeyEventListener, AutoClosea
     }
     if ((flags & KeyspaceEvents.KEYEVENT) != 0) {
       channel("__keyevent@", database).raw(event);
-      pubSub.publish(channel.address(), (int) channel.bytes(), keyAddress, keyLength);
+      publish(keyAddress, keyLength);
     }
     channel.done();
     message.done();
@@ -112,7 +113,18 @@ public final class KeyspaceNotifications implements KeyEventListener, AutoClosea
   }
 
   private void publish() {
-    pubSub.publish(channel.address(), (int) channel.bytes(), message.address(), message.bytes());
+    publish(message.address(), message.bytes());
+  }
+
+  /** An event can precede its change, so it counts as showing all writes of this round. */
+  private void publish(long address, long bytes) {
+    pubSub.publish(
+        channel.address(),
+        (int) channel.bytes(),
+        address,
+        bytes,
+        Delivery.TO_ALL,
+        RecentChanges.UNSETTLED);
   }
 
   @Override

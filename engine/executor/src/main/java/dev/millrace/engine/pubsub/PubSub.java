@@ -33,6 +33,7 @@ public final class PubSub implements AutoCloseable {
   private long channel;
   private int channelBytes;
   private Delivery delivery = Delivery.TO_ALL;
+  private long shownOffset;
   private long receivers;
 
   private long skipped;
@@ -229,10 +230,11 @@ public final class PubSub implements AutoCloseable {
    * @return the number of deliveries
    */
   public long publish(long name, int length, long message, long messageBytes) {
-    return publish(name, length, message, messageBytes, Delivery.TO_ALL);
+    return publish(name, length, message, messageBytes, Delivery.TO_ALL, 0);
   }
 
-  long publish(long name, int length, long message, long messageBytes, Delivery how) {
+  /** Publishes a message that may show the writes up to the offset {@code shown}. */
+  long publish(long name, int length, long message, long messageBytes, Delivery how, long shown) {
     if (!hasSubscribers()) {
       return 0;
     }
@@ -241,7 +243,7 @@ public final class PubSub implements AutoCloseable {
       return 0;
     }
     try {
-      beginMessage(name, length, message, messageBytes, how);
+      beginMessage(name, length, message, messageBytes, how, shown);
       if (topic != null) {
         head.begin(3).bulk("message");
         deliver(topic);
@@ -259,16 +261,17 @@ public final class PubSub implements AutoCloseable {
 
   /** As {@link #publish}, to a shard channel. */
   public long publishToShard(long name, int length, long message, long messageBytes) {
-    return publishToShard(name, length, message, messageBytes, Delivery.TO_ALL);
+    return publishToShard(name, length, message, messageBytes, Delivery.TO_ALL, 0);
   }
 
-  long publishToShard(long name, int length, long message, long messageBytes, Delivery how) {
+  long publishToShard(
+      long name, int length, long message, long messageBytes, Delivery how, long shown) {
     Topic topic = table(Kind.SHARD_CHANNEL).find(name, length, Memory.hash(name, length));
     if (topic == null) {
       return 0;
     }
     try {
-      beginMessage(name, length, message, messageBytes, how);
+      beginMessage(name, length, message, messageBytes, how, shown);
       head.begin(3).bulk("smessage");
       deliver(topic);
       return receivers;
@@ -277,8 +280,10 @@ public final class PubSub implements AutoCloseable {
     }
   }
 
-  private void beginMessage(long name, int length, long message, long messageBytes, Delivery how) {
+  private void beginMessage(
+      long name, int length, long message, long messageBytes, Delivery how, long shown) {
     delivery = how;
+    shownOffset = shown;
     receivers = 0;
     tail.beginPart().bulk(name, length);
     if (messageBytes < SharedMessage.BYTES_MIN) {
@@ -309,6 +314,7 @@ public final class PubSub implements AutoCloseable {
         skipped++;
         continue;
       }
+      client.unsent().shows(shownOffset);
       head.protocol(client.reply().protocol());
       if (shared.isOpen()) {
         outbox.sendMessage(client, head, tail, shared);

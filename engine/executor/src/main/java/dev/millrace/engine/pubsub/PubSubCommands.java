@@ -7,6 +7,7 @@ import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.HelpText;
 import dev.millrace.engine.memory.HeapShare;
+import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
@@ -92,7 +93,12 @@ public final class PubSubCommands implements CommandGroup {
   private void publish(Call call) {
     long receivers =
         pubSub.publish(
-            call.address(1), call.length(1), call.address(2), call.length(2), delivery(call));
+            call.address(1),
+            call.length(1),
+            call.address(2),
+            call.length(2),
+            delivery(call),
+            knownOffset(call));
     route.forward(call, false);
     call.reply().integer(receivers);
   }
@@ -100,9 +106,19 @@ public final class PubSubCommands implements CommandGroup {
   private void publishToShard(Call call) {
     long receivers =
         pubSub.publishToShard(
-            call.address(1), call.length(1), call.address(2), call.length(2), delivery(call));
+            call.address(1),
+            call.length(1),
+            call.address(2),
+            call.length(2),
+            delivery(call),
+            knownOffset(call));
     route.forward(call, true);
     call.reply().integer(receivers);
+  }
+
+  /** A message may announce what its sender has just written or read, also in a script. */
+  private static long knownOffset(Call call) {
+    return Objects.requireNonNullElse(call.current(), call.client()).unsent().knownOffset();
   }
 
   /** The messages of a whole outage would disconnect every subscriber that reads more slowly. */

@@ -10,9 +10,11 @@ import dev.millrace.engine.command.KeyFinder;
 import dev.millrace.engine.command.KeyWait;
 import dev.millrace.engine.command.TrackedKeys;
 import dev.millrace.engine.keyspace.Database;
+import dev.millrace.engine.keyspace.RecentChanges;
 import dev.millrace.engine.memory.HeapShare;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
+import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.pipeline.CallObserver;
 import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.protocol.Request;
@@ -462,8 +464,17 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
       // RESP2 has no push messages.
       return;
     }
+    if (to != client && hasUnsentValue(client)) {
+      // If the invalidation came first, the client would cache that value for good.
+      to.unsent().shows(RecentChanges.UNSETTLED);
+    }
     outbox.send(to, frame.address(), frame.bytes(), keys.address(), keys.bytes());
     keys.done();
+  }
+
+  private static boolean hasUnsentValue(Client client) {
+    Connection connection = client.connection();
+    return client.unsent().knownOffset() > 0 || (connection != null && connection.hasHeldReplies());
   }
 
   /** Returns an existing prefix of the client that overlaps {@code prefix}, or null. */

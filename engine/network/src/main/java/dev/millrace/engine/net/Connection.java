@@ -77,6 +77,8 @@ public final class Connection implements ReplySink {
   private long replyBytes;
   private @Nullable HeldReplies heldIn;
   private long awaitedOffset;
+  private long shownOffset;
+  private boolean isBehindWrite;
   private long trafficSeen = -1;
   private long handoversSeen;
   private long trafficCheckedMillis;
@@ -307,8 +309,10 @@ public final class Connection implements ReplySink {
     if (completes != null) {
       waitFor(Wait.SERVER);
     }
-    long awaited = awaitedOffset;
+    boolean followsWrite = awaitedOffset > 0 || hasHeldWrite();
+    long awaited = Math.max(awaitedOffset, shownOffset);
     awaitedOffset = 0;
+    shownOffset = 0;
     boolean isHeld = awaited > 0 || hasHeldReplies();
     // The end of a batch or of the connection waits too, even if there is no reply to send.
     ReplyBuffer reply =
@@ -320,9 +324,7 @@ public final class Connection implements ReplySink {
       replyBytes += reply.chainBytes();
       reply.addressTo(this, completes, closeAfter);
       if (isHeld) {
-        reply.awaitedOffset(awaited);
-        repliesHeld.incrementAndGet();
-        Objects.requireNonNull(heldIn).add(reply);
+        hold(reply, awaited, followsWrite);
       } else {
         mailbox.offer(reply);
       }
@@ -336,13 +338,33 @@ public final class Connection implements ReplySink {
     }
   }
 
+  private void hold(ReplyBuffer reply, long offset, boolean followsWrite) {
+    reply.awaitedOffset(offset);
+    repliesHeld.incrementAndGet();
+    isBehindWrite = followsWrite;
+    if (followsWrite) {
+      Objects.requireNonNull(heldIn).addWrite(reply);
+    } else {
+      Objects.requireNonNull(heldIn).addRead(reply);
+    }
+  }
+
   /**
-   * Makes the next {@link #send} wait in a queue for a replication offset, unless that is 0.
-   * Executor thread only.
+   * Makes the next {@link #send} wait for two replication offsets, unless they are 0. Executor
+   * thread only.
+   *
+   * @param acknowledged the end of the write that it acknowledges
+   * @param shown the end of the write that it shows
    */
-  public void holdNext(HeldReplies queue, long offset) {
-    heldIn = queue;
-    awaitedOffset = offset;
+  public void holdNext(HeldReplies queues, long acknowledged, long shown) {
+    heldIn = queues;
+    awaitedOffset = acknowledged;
+    shownOffset = shown;
+  }
+
+  /** Whether the reply to a write is waiting, or replies behind one. Executor thread only. */
+  public boolean hasHeldWrite() {
+    return isBehindWrite && hasHeldReplies();
   }
 
   /** Whether replies are waiting because of {@link #holdNext}. */

@@ -13,7 +13,10 @@ import org.jctools.queues.varhandle.SpscUnboundedVarHandleArrayQueue;
  * that advances the offset passes them to their event loops, so the executor is not woken again
  * (decision 0005).
  *
- * <p>The queue is bounded indirectly (law L7): its replies count toward {@link
+ * <p>Replies that only show a write have their own queue, because they wait for less than those
+ * that acknowledge one. A connection's reply goes there only if it has none in the other queue.
+ *
+ * <p>The queues are bounded indirectly (law L7): their replies count toward {@link
  * Connection#bytesOutstanding}.
  *
  * <p>Threads: the executor adds replies; any thread may call the other methods, which never block.
@@ -21,29 +24,46 @@ import org.jctools.queues.varhandle.SpscUnboundedVarHandleArrayQueue;
 public final class HeldReplies {
   private static final int CHUNK = 1024;
 
+  /** Decides when a reply may leave that only shows a write. */
+  @FunctionalInterface
+  public interface ReadRule {
+    /** Must be true, at the latest, once a write at that offset may be acknowledged. */
+    boolean mayShow(long offset, long waitedNanos);
+  }
+
   private final LongSupplier reachedOffset;
-  private final Queue<ReplyBuffer> queue = new SpscUnboundedVarHandleArrayQueue<>(CHUNK);
+  private final ReadRule readRule;
+  private final LongSupplier nanoTime;
+  private final Queue<ReplyBuffer> writes = new SpscUnboundedVarHandleArrayQueue<>(CHUNK);
+  private final Queue<ReplyBuffer> reads = new SpscUnboundedVarHandleArrayQueue<>(CHUNK);
 
   // The number of pending release() calls. The thread that raises it from 0 serves them all, and
-  // meanwhile is the queue's only consumer and the owner of the list.
+  // meanwhile is the queues' only consumer and the owner of the list.
   private final AtomicInteger requests = new AtomicInteger();
   private final List<LoopMailbox> toWake = new ArrayList<>();
 
-  /**
-   * Creates an empty queue.
-   *
-   * @param reachedOffset called on any thread
-   */
-  public HeldReplies(LongSupplier reachedOffset) {
+  /** Creates empty queues. The arguments are called on any thread. */
+  public HeldReplies(LongSupplier reachedOffset, ReadRule readRule, LongSupplier nanoTime) {
     this.reachedOffset = reachedOffset;
+    this.readRule = readRule;
+    this.nanoTime = nanoTime;
   }
 
-  void add(ReplyBuffer reply) {
-    queue.add(reply);
+  void addWrite(ReplyBuffer reply) {
+    writes.add(reply);
+  }
+
+  void addRead(ReplyBuffer reply) {
+    reply.heldSinceNanos(nanoTime.getAsLong());
+    reads.add(reply);
   }
 
   public boolean isEmpty() {
-    return queue.isEmpty();
+    return writes.isEmpty() && reads.isEmpty();
+  }
+
+  public boolean hasReads() {
+    return !reads.isEmpty();
   }
 
   /**
@@ -59,20 +79,38 @@ public final class HeldReplies {
   }
 
   private void sendReached() {
-    for (ReplyBuffer reply = queue.peek(); reply != null && mayLeave(reply); reply = queue.peek()) {
-      queue.remove();
-      LoopMailbox mailbox = ((Connection) reply.sink()).sendHeld(reply);
-      if (!toWake.contains(mailbox)) {
-        toWake.add(mailbox);
-      }
+    sendReads();
+    for (ReplyBuffer reply = writes.peek();
+        reply != null && mayAcknowledge(reply);
+        reply = writes.peek()) {
+      // The offset may just have advanced, and an earlier read may be on the same connection.
+      sendReads();
+      send(writes.remove());
     }
     while (!toWake.isEmpty()) {
       toWake.removeLast().wake();
     }
   }
 
+  private void sendReads() {
+    for (ReplyBuffer reply = reads.peek(); reply != null && mayShow(reply); reply = reads.peek()) {
+      send(reads.remove());
+    }
+  }
+
+  private void send(ReplyBuffer reply) {
+    LoopMailbox mailbox = ((Connection) reply.sink()).sendHeld(reply);
+    if (!toWake.contains(mailbox)) {
+      toWake.add(mailbox);
+    }
+  }
+
+  private boolean mayShow(ReplyBuffer reply) {
+    return readRule.mayShow(reply.awaitedOffset(), nanoTime.getAsLong() - reply.heldSinceNanos());
+  }
+
   /** The event loop drops the replies of a connection that has been closed, and frees its batch. */
-  private boolean mayLeave(ReplyBuffer reply) {
+  private boolean mayAcknowledge(ReplyBuffer reply) {
     Connection connection = (Connection) reply.sink();
     // Read the offset for each reply: it can fall, and the reply may be newer than the last
     // reading.

@@ -25,6 +25,7 @@ public abstract sealed class ReplyBuffer {
   private @Nullable RequestBuffer completes;
   private boolean closeAfter;
   private long awaitedOffset;
+  private long heldSinceNanos;
 
   private ReplyBuffer(long address, int capacity) {
     this.address = address;
@@ -115,6 +116,15 @@ public abstract sealed class ReplyBuffer {
 
   public void awaitedOffset(long offset) {
     awaitedOffset = offset;
+  }
+
+  /** When this reply was held, if its wait is limited. */
+  public long heldSinceNanos() {
+    return heldSinceNanos;
+  }
+
+  public void heldSinceNanos(long nanos) {
+    heldSinceNanos = nanos;
   }
 
   /** The total length of the chain from this buffer on. */

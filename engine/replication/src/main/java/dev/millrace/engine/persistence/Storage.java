@@ -162,7 +162,9 @@ public final class Storage implements StorageAtShutdown {
     writeTimes = new WriteTimes(environment, store, dataset.clock, requests::submit);
     diskWatch = new DiskWatch(store, pressure);
     handOff = new JournalHandOff(store, this::sharesExecutorsCore);
-    ReplyOrder order = new ReplyOrder(config.persistence, core.clients(), lifeCycle, handOff::wake);
+    ReplyOrder order =
+        new ReplyOrder(
+            config.persistence, core.clients(), lifeCycle, handOff::wake, environment::nanoTime);
     gate = new ReplyGate(order, store.stream(), lifeCycle::acknowledgeableOffset, core.commit());
     replyDeadline = new ReplyDeadline(order, lifeCycle, snapshots);
     lifeCycle.beforeRestart(replyDeadline::aofReplaced);

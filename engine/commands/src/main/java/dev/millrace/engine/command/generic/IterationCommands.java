@@ -64,7 +64,12 @@ final class IterationCommands implements CommandGroup {
             .flags(READONLY, FAST)
             .tips("request_policy:all_shards", "response_policy:agg_sum")
             .complexity("O(1)")
-            .handledBy(call -> call.reply().integer(call.keyspace().visibleSize(call.database()))));
+            .handledBy(IterationCommands::size));
+  }
+
+  private static void size(Call call) {
+    call.keyspace().recentChanges().readAll();
+    call.reply().integer(call.keyspace().visibleSize(call.database()));
   }
 
   private static Command.Builder declaration(String name, String summary) {

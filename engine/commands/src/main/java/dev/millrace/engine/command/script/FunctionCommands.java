@@ -8,6 +8,7 @@ import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.command.HelpText;
 import dev.millrace.engine.glob.GlobPattern;
+import dev.millrace.engine.keyspace.RecentChanges;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.protocol.ReplyWriter;
 import dev.millrace.engine.protocol.Request;
@@ -52,7 +53,7 @@ public final class FunctionCommands implements CommandGroup {
         ScriptDeclarations.runner("fcall", "7.0.0", "function", false, true, "Calls a function.")
             .preparedBy(lua)
             .flagsResolvedBy(libraries::kind)
-            .handledBy(lua.guarded(call -> libraries.call(call, false))));
+            .handledBy(reading(lua.guarded(call -> libraries.call(call, false)))));
     table.add(
         ScriptDeclarations.runner(
                 "fcall_ro",
@@ -63,7 +64,7 @@ public final class FunctionCommands implements CommandGroup {
                 "Calls a function that is declared not to write.")
             .preparedBy(lua)
             .flagsResolvedBy(libraries::kind)
-            .handledBy(lua.guarded(call -> libraries.call(call, true))));
+            .handledBy(reading(lua.guarded(call -> libraries.call(call, true)))));
     table.add(
         ScriptDeclarations.function()
             .subcommand(ScriptDeclarations.help("7.0.0").handledBy(help()))
@@ -75,10 +76,10 @@ public final class FunctionCommands implements CommandGroup {
                 ScriptDeclarations.functionLoad()
                     .preparedBy(lua)
                     .handledBy(lua.guarded(this::load)))
-            .subcommand(ScriptDeclarations.functionDump().handledBy(this::dump))
+            .subcommand(ScriptDeclarations.functionDump().handledBy(reading(this::dump)))
             .subcommand(ScriptDeclarations.functionDelete().handledBy(this::delete))
             .subcommand(ScriptDeclarations.functionFlush().handledBy(this::flush))
-            .subcommand(ScriptDeclarations.functionList().handledBy(this::list))
+            .subcommand(ScriptDeclarations.functionList().handledBy(reading(this::list)))
             .subcommand(ScriptDeclarations.functionStats().handledBy(this::stats))
             .subcommand(
                 ScriptDeclarations.functionKill()
@@ -86,6 +87,18 @@ public final class FunctionCommands implements CommandGroup {
                       engine.kill(true);
                       call.reply().ok();
                     })));
+  }
+
+  private static CommandHandler reading(CommandHandler handler) {
+    return call -> {
+      call.keyspace().recentChanges().read(RecentChanges.LIBRARIES);
+      handler.run(call);
+    };
+  }
+
+  private static void changed(Call call) {
+    call.keyspace().recentChanges().changed(RecentChanges.LIBRARIES);
+    call.changed();
   }
 
   private static CommandHandler help() {
@@ -135,13 +148,13 @@ public final class FunctionCommands implements CommandGroup {
             ? call.request().bytes(source)
             : Memory.bytes(call.address(source), call.length(source));
     String name = libraries.load(code, replace, origin);
-    call.changed();
+    changed(call);
     call.reply().bulk(name);
   }
 
   private void delete(Call call) {
     libraries.delete(call.text(2));
-    call.changed();
+    changed(call);
     call.reply().ok();
   }
 
@@ -153,7 +166,7 @@ public final class FunctionCommands implements CommandGroup {
       throw new CommandError("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
     }
     libraries.flush();
-    call.changed();
+    changed(call);
     call.reply().ok();
   }
 
@@ -186,7 +199,7 @@ public final class FunctionCommands implements CommandGroup {
       throw new CommandError("ERR " + bad.text());
     }
     libraries.restore(sources, policy, Libraries.Origin.of(call));
-    call.changed();
+    changed(call);
     call.reply().ok();
     if (!PayloadFooter.suitsRedis70(call.address(2), call.length(2))) {
       FunctionsPayload.encode(sources, true, (address, bytes) -> propagate(call, address, bytes));

@@ -12,19 +12,27 @@ import dev.millrace.engine.simulation.machine.World;
 import dev.millrace.engine.simulation.scenario.Tally.Check;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
 
 /**
- * Checks that under {@code appendfsync always} no read shows a value that is not fsynced. One
- * client reads a key just after another has sent a write to it; a random read would rarely hit that
- * moment.
+ * Checks that under {@code appendfsync always} no read shows a value that is not fsynced, and feeds
+ * {@link CrashSafeReads}. One client reads a key just after another has sent a write to it; a
+ * random read would rarely hit that moment.
  */
-record DirtyReads(World world, Deployment deployment, Checks checks, Draw draw) {
+record DirtyReads(
+    World world,
+    Deployment deployment,
+    Checks checks,
+    Map<Member, CrashSafeReads> crashes,
+    Draw draw) {
   private static final String KEY = "fresh";
 
   void run(Pacer pacer) {
     while (pacer.isActive()) {
       Member member = draw.oneIn(2) ? deployment.master() : draw.of(deployment.members());
-      if (fsyncsAlways(member)) {
+      if (fsyncsAlways(member)
+          || (member.equals(deployment.master()) && crashesOf(member).isPromised())) {
         probe(member);
       }
       pacer.sleep(draw.millis(100, 1000));
@@ -49,6 +57,7 @@ record DirtyReads(World world, Deployment deployment, Checks checks, Draw draw) 
 
   /** Checks a unique value that a client has just been shown, and that was sent since that time. */
   void shown(Member member, String value, long sinceNanos) {
+    crashesOf(member).shown(value, sinceNanos);
     if (fsyncsAlways(member)
         && checks.tally().shouldRun(Check.FSYNC_BEFORE_READ, skipReason(member, sinceNanos))) {
       long offset = checks.model().offsetAfter(value);
@@ -57,6 +66,10 @@ record DirtyReads(World world, Deployment deployment, Checks checks, Draw draw) 
           files.syncedOffset() >= offset,
           "shows a value that is not fsynced, at " + offset + ": " + files);
     }
+  }
+
+  private CrashSafeReads crashesOf(Member member) {
+    return Objects.requireNonNull(crashes.get(member));
   }
 
   private static boolean fsyncsAlways(Member member) {

@@ -89,6 +89,10 @@ class PlantedServerMistakesTest {
         "under (auto|yes) before the AOF",
         DEFAULT_SEEDS,
         new Mutation("engine.persistence.AofLifeCycle", "writtenOffset", NO_LIMIT)),
+    READS_DO_NOT_WAIT_FOR_THE_AOF(
+        "shows a value that a crash would lose",
+        DEFAULT_SEEDS,
+        new Mutation("engine.pipeline.ReadHold", "mayShow", TRUE)),
     REPLICAS_DO_NOT_WAIT_FOR_THE_AOF(
         "sends a replica what the AOF does not have",
         DEFAULT_SEEDS,

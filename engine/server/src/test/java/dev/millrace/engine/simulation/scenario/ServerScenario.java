@@ -6,7 +6,9 @@ import dev.millrace.engine.simulation.machine.World;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Future;
 
 /** One run of the simulation. The seed determines the servers, the workload and the faults. */
@@ -17,6 +19,7 @@ final class ServerScenario {
   private final Deployment deployment;
   private final Witness witness;
   private final Checks checks;
+  private final Map<Member, CrashSafeReads> crashes = new HashMap<>();
 
   private ServerScenario(World world, Coverage coverage, PluginWorkload plugins) {
     this.world = world;
@@ -73,6 +76,7 @@ final class ServerScenario {
       DiskAges ages = new DiskAges(world, member, checks.tally());
       Watcher _ = new Watcher(world, deployment, checks, member, ages);
       member.onServer(server -> new Wiretap(world, deployment, checks, member, server).attach());
+      crashes.put(member, new CrashSafeReads(world, member, checks));
       Scans _ = new Scans(world, deployment, checks, member, draw.split());
       if (draw.oneIn(2)) {
         member.onServer(Insight::defragmentMoreBlocks);
@@ -135,7 +139,7 @@ final class ServerScenario {
     List<Future<?>> tasks = new ArrayList<>();
     Workload workload = new Workload(world, deployment, draw.split(), duration, plugins);
     workload.start(pacer::isActive);
-    DirtyReads dirtyReads = new DirtyReads(world, deployment, checks, draw.split());
+    DirtyReads dirtyReads = new DirtyReads(world, deployment, checks, crashes, draw.split());
     var _ = world.spawn("dirty reads", () -> dirtyReads.run(pacer));
     if (!deployment.replicas().isEmpty() && draw.oneIn(6)) {
       LongTransaction transaction = LongTransaction.drawn(world, deployment, checks, draw.split());
