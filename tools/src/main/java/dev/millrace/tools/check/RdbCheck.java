@@ -62,7 +62,7 @@ final class RdbCheck {
   private void read(RdbFile rdb) throws IOException {
     keyspace.expiryMode(ExpiryMode.IGNORE);
     KeyspaceLoader loader =
-        new KeyspaceLoader(keyspace, KeyspaceLoader.KEEP_EXPIRED)
+        new KeyspaceLoader(keyspace)
             .forSurvey()
             .only(entry -> {
               current = entry;

@@ -134,7 +134,7 @@ class UnsavedKeysTest {
             into.keyspace().databases(),
             true)) {
       reader.read(
-          new KeyspaceLoader(into.keyspace(), KeyspaceLoader.KEEP_EXPIRED)
+          new KeyspaceLoader(into.keyspace())
               .onFunctionLibrary(source -> libraries.add(new String(source, ISO_8859_1))));
     }
     Map<String, String> contents = KeyDigests.of(into.keyspace());

@@ -22,8 +22,6 @@ import java.util.function.Predicate;
  * <p>Owned by: the thread that owns the keyspace, which also runs the reader.
  */
 public final class KeyspaceLoader implements RdbVisitor {
-  /** A special value for the constructor's {@code nowMillis}: loads expired keys too. */
-  public static final long KEEP_EXPIRED = Long.MIN_VALUE;
 
   /**
    * The assumed minimum size of a key-value pair in an RDB, used to estimate how many keys a file
@@ -34,8 +32,7 @@ public final class KeyspaceLoader implements RdbVisitor {
   private final Keyspace keyspace;
   private final Inspection inspection;
   private final StoredTypes types;
-  private final long nowMillis;
-  private long countedBefore;
+  private long countedBefore = Long.MIN_VALUE;
   private final Map<String, String> aux = new LinkedHashMap<>();
   private long keysLoaded;
   private long keysExpired;
@@ -49,18 +46,13 @@ public final class KeyspaceLoader implements RdbVisitor {
   private Predicate<RdbEntry> wanted = entry -> true;
 
   /**
-   * Creates a loader. A master skips keys that have already expired. A replica or an AOF replay
-   * must load them, because the replication stream will delete them later.
-   *
-   * @param nowMillis the Unix time in milliseconds against which expiry is checked, or {@link
-   *     #KEEP_EXPIRED} to load expired keys too
+   * Creates a loader. It loads expired keys too: a master must propagate their deletion, and the
+   * replication stream may still extend their lives.
    */
-  public KeyspaceLoader(Keyspace keyspace, long nowMillis) {
+  public KeyspaceLoader(Keyspace keyspace) {
     this.keyspace = keyspace;
     this.inspection = keyspace.inspection();
     this.types = new StoredTypes(keyspace);
-    this.nowMillis = nowMillis;
-    this.countedBefore = nowMillis;
   }
 
   /** The file's aux fields, such as {@code repl-id} and {@code repl-offset}. */
@@ -314,13 +306,10 @@ public final class KeyspaceLoader implements RdbVisitor {
     if (!wants(entry)) {
       return true;
     }
-    if (entry.expireAtMillis() == RdbEntry.NONE) {
-      return false;
-    }
-    if (entry.expireAtMillis() < countedBefore) {
+    if (entry.expireAtMillis() != RdbEntry.NONE && entry.expireAtMillis() < countedBefore) {
       keysExpired++;
     }
-    return entry.expireAtMillis() < nowMillis;
+    return false;
   }
 
   private Database database(RdbEntry entry) {

@@ -111,12 +111,7 @@ public final class DatasetLoader {
               log.checks().checkBeforeLoading(from);
             }
             KeyspaceLoader base =
-                load(
-                        from.path(),
-                        KeyspaceLoader.KEEP_EXPIRED,
-                        dataset::loadLibrary,
-                        progress,
-                        KeyspaceLoader::ofStoredBase)
+                load(from.path(), dataset::loadLibrary, progress, KeyspaceLoader::ofStoredBase)
                     .loader();
             keys = base.keysLoaded();
             // Restore the selected database. A stream received from a master may have no SELECT
@@ -187,7 +182,7 @@ public final class DatasetLoader {
       dataset.keyspace.expiryMode(before);
     }
     dataset.keyspace.skipped().logTotals();
-    
+
     int database = dataset.internal.database();
     dataset.internal.select(0);
     commands.all().forEach(command -> command.statistics().reset());
@@ -197,18 +192,17 @@ public final class DatasetLoader {
   /**
    * Loads the file of {@code dbfilename}.
    *
-   * @param expiredBefore keys that expire before this time are skipped
    * @param onLibrary takes the source of each function library
    * @return the length of the RDB, without any bytes after it; 0 if the file does not exist
    */
-  public long loadRdbFile(long expiredBefore, Consumer<byte[]> onLibrary) throws IOException {
+  public long loadRdbFile(Consumer<byte[]> onLibrary) throws IOException {
     Path file = config.persistence.rdbFile();
     if (!Files.exists(file)) {
       return 0;
     }
     long started = environment.nanoTime();
 
-    LoadedRdb rdb = load(file, expiredBefore, onLibrary, progress, UnaryOperator.identity());
+    LoadedRdb rdb = load(file, onLibrary, progress, UnaryOperator.identity());
     KeyspaceLoader loaded = rdb.loader();
     if (Files.size(file) > rdb.bytes()) {
       LOG.warn(
@@ -227,19 +221,13 @@ public final class DatasetLoader {
     return rdb.bytes();
   }
 
-  /** Loads a file's RDB preamble. Expired keys are kept, because later commands may use them. */
+  /** Loads a file's RDB preamble. */
   LoadedRdb loadBase(Path file, LoadProgress fileProgress) throws IOException {
-    return load(
-        file,
-        KeyspaceLoader.KEEP_EXPIRED,
-        dataset::loadLibrary,
-        fileProgress,
-        UnaryOperator.identity());
+    return load(file, dataset::loadLibrary, fileProgress, UnaryOperator.identity());
   }
 
   private LoadedRdb load(
       Path file,
-      long expiredBefore,
       Consumer<byte[]> onLibrary,
       LoadProgress fileProgress,
       UnaryOperator<KeyspaceLoader> origin)
@@ -247,7 +235,7 @@ public final class DatasetLoader {
     dataset.clock.refresh();
     KeyspaceLoader loader =
         origin
-            .apply(new KeyspaceLoader(dataset.keyspace, expiredBefore))
+            .apply(new KeyspaceLoader(dataset.keyspace))
             .countingExpiredAt(dataset.clock.wallMillis())
             .reservingFor(Files.size(file))
             .onFunctionLibrary(onLibrary)
@@ -280,10 +268,10 @@ public final class DatasetLoader {
     } finally {
       dataset.keyspace.expiryMode(before);
     }
-    boolean kept = expiredBefore == KeyspaceLoader.KEEP_EXPIRED;
+
     // Do not report expired keys as loaded, because clients cannot see them. They stay in memory
     // only until their DEL is propagated.
-    long visible = loader.keysLoaded() - (kept ? loader.keysExpired() : 0);
+    long visible = loader.keysLoaded() - loader.keysExpired();
     dataset.loaded(visible, loader.keysExpired());
     return new LoadedRdb(loader, bytes);
   }

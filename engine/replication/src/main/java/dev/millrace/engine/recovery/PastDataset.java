@@ -100,7 +100,7 @@ public final class PastDataset implements AutoCloseable {
             replay -> {
               if (base != null) {
                 KeyspaceLoader loader =
-                    new KeyspaceLoader(dataset.keyspace, KeyspaceLoader.KEEP_EXPIRED)
+                    new KeyspaceLoader(dataset.keyspace)
                         .ofStoredBase()
                         .only(wanted)
                         .onFunctionLibrary(dataset::loadLibrary);

@@ -50,7 +50,7 @@ public record BaseSurvey(
       IntSummaryStatistics databases = new IntSummaryStatistics();
       Map<Integer, byte[]> keyBySlot = new HashMap<>();
       KeyspaceLoader loader =
-          new KeyspaceLoader(keyspace, KeyspaceLoader.KEEP_EXPIRED)
+          new KeyspaceLoader(keyspace)
               .only(entry -> {
                 databases.accept(entry.database());
                 keyBySlot.computeIfAbsent(

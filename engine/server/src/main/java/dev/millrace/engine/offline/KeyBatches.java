@@ -51,7 +51,7 @@ public final class KeyBatches {
         KeySelection.Filter selected = selection.new Filter()) {
       List<byte[]> libraries = new ArrayList<>();
       KeyspaceLoader loader =
-          new KeyspaceLoader(batch.keyspace(), KeyspaceLoader.KEEP_EXPIRED)
+          new KeyspaceLoader(batch.keyspace())
               .only(new KeyBatches(batch, selected, target)::check)
               .onFunctionLibrary(libraries::add);
       file.read(loader);

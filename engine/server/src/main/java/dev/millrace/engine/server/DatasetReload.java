@@ -1,13 +1,12 @@
 package dev.millrace.engine.server;
 
-import dev.millrace.engine.snapshot.KeyspaceLoader;
-import dev.millrace.engine.keyspace.LocalExpiries;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.script.Libraries;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.Dataset;
+import dev.millrace.engine.keyspace.LocalExpiries;
 import dev.millrace.engine.recovery.DatasetLoader;
 import dev.millrace.engine.recovery.LoadProgress;
 import dev.millrace.engine.recovery.RedisLog;
@@ -40,8 +39,7 @@ final class DatasetReload {
   }
 
   /**
-   * Loads the RDB file. Expired keys are loaded too, because only a master may delete them, and it
-   * must propagate each deletion.
+   * Loads the RDB file.
    *
    * @param flush whether to delete the current data first
    * @param merge whether the file's libraries replace existing ones
@@ -52,7 +50,7 @@ final class DatasetReload {
       clear();
     }
     try {
-      loader.loadRdbFile(KeyspaceLoader.KEEP_EXPIRED, source -> libraries.load(source, merge));
+      loader.loadRdbFile(source -> libraries.load(source, merge));
     } finally {
       own.restore();
     }

@@ -33,7 +33,6 @@ import dev.millrace.engine.recovery.RdbHistory;
 import dev.millrace.engine.recovery.RedisLog;
 import dev.millrace.engine.recovery.UnitScanner;
 import dev.millrace.engine.snapshot.Archive;
-import dev.millrace.engine.snapshot.KeyspaceLoader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -246,7 +245,7 @@ public record Startup(
       // Load expired keys too, so that this server expires them normally and propagates a DEL for
       // each. A replica that resumes from the file's offset still has those keys, and needs the
       // DELs.
-      loader.loadRdbFile(KeyspaceLoader.KEEP_EXPIRED, dataset::loadLibrary);
+      loader.loadRdbFile(dataset::loadLibrary);
       return database;
     }
     if (!isEmpty(from)) {
@@ -254,7 +253,7 @@ public record Startup(
     }
     // Load expired keys too, so that this server expires them normally and writes a DEL for each.
     // The AOF needs those DELs, because this RDB file becomes its base snapshot.
-    long rdbBytes = loader.loadRdbFile(KeyspaceLoader.KEEP_EXPIRED, dataset::loadLibrary);
+    long rdbBytes = loader.loadRdbFile(dataset::loadLibrary);
     if (rdbBytes > 0) {
       keepAsBase(from, config.persistence.rdbFile(), rdbBytes, progress);
     }

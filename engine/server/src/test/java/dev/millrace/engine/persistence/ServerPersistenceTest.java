@@ -13,7 +13,6 @@ import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.core.DatasetFixture;
 import dev.millrace.engine.recovery.DatasetLoader;
 import dev.millrace.engine.recovery.LoadProgress;
-import dev.millrace.engine.snapshot.KeyspaceLoader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -163,7 +162,7 @@ class ServerPersistenceTest {
     assertThat(file).exists();
     try (DatasetFixture other = new DatasetFixture()) {
       new DatasetLoader(store.config, other.dataset, new CommandTable(), LoadProgress.NONE)
-          .loadRdbFile(KeyspaceLoader.KEEP_EXPIRED, source -> {});
+          .loadRdbFile(source -> {});
       return other.dataset.keyspace.size();
     }
   }

@@ -79,7 +79,7 @@ class KeyspaceSnapshotTest {
     assertThat(outcome.result()).as("%s", outcome).isEqualTo(SnapshotOutcome.Result.DONE);
     assertThat(outcome.keys()).isEqualTo(cut.size());
 
-    KeyspaceLoader loader = load(KeyspaceLoader.KEEP_EXPIRED);
+    KeyspaceLoader loader = load();
     assertThat(loader.keysLoaded()).isEqualTo(cut.size());
     assertThat(loader.aux()).containsEntry("redis-ver", "7.0.15");
     assertThat(content(target)).isEqualTo(cut);
@@ -102,7 +102,7 @@ class KeyspaceSnapshotTest {
     SampleType.put(source.database(0), bytes("past"), 100, 7, NOW - 1);
     SampleType.put(source.database(0), bytes("empty"), 0, 7, -1);
     snapshot(SnapshotFile.Options.DEFAULT);
-    KeyspaceLoader loader = load(NOW);
+    KeyspaceLoader loader = load();
     assertThat(content(target)).isEqualTo(cut);
     assertThat(loader.keysExpired()).isEqualTo(1);
     assertThat(loader.keysEmpty()).isEqualTo(1);
@@ -116,7 +116,7 @@ class KeyspaceSnapshotTest {
     long large = SampleType.put(source.database(0), bytes("large"), 4000, 1, -1);
     String content = SampleType.content(large);
     snapshot(new SnapshotFile.Options(false, true, 512 << 10, 512 << 10));
-    load(NOW);
+    load();
     assertThat(content(target)).containsExactly(Map.entry("0:large", content + " @-1"));
   }
 
@@ -128,23 +128,21 @@ class KeyspaceSnapshotTest {
     try (FileChannel file = FileChannel.open(directory.resolve("base.rdb"));
         RdbReader reader = new RdbReader(file, DATABASES, true)) {
       reader.read(
-          new KeyspaceLoader(target, NOW)
-              .onFunctionLibrary(source -> read.add(RdbImage.latin(source))));
+          new KeyspaceLoader(target).onFunctionLibrary(source -> read.add(RdbImage.latin(source))));
     }
     assertThat(read).containsExactly("#!lua name=one", "#!lua name=two");
   }
 
   @Test
-  void shouldSkipExpiredKeysOnLoadUnlessKeepExpiredIsSet() throws Exception {
+  void shouldLoadExpiredKeysAndCountThem() throws Exception {
     set(source, 0, "past", bytes("v"), NOW - 1);
     set(source, 0, "number past", bytes("12"), NOW - 1);
     set(source, 0, "future", bytes("v"), NOW + 1);
     snapshot();
-    KeyspaceLoader loader = load(NOW);
+    KeyspaceLoader loader = load();
     assertThat(loader.keysExpired()).isEqualTo(2);
-    assertThat(loader.keysLoaded()).isEqualTo(1);
-    assertThat(content(target)).containsOnlyKeys("0:future");
-    assertThat(load(KeyspaceLoader.KEEP_EXPIRED).keysLoaded()).isEqualTo(3);
+    assertThat(loader.keysLoaded()).isEqualTo(3);
+    assertThat(target.size()).isEqualTo(3);
   }
 
   @Test
@@ -153,14 +151,14 @@ class KeyspaceSnapshotTest {
     target.evictionPolicy(EvictionPolicy.ALLKEYS_LRU);
     source.inspection().setIdleSeconds(set(source, 0, "k", bytes("v"), -1), 1234);
     snapshot();
-    load(NOW);
+    load();
     assertThat(target.inspection().idleSeconds(peek(target, 0, "k"))).isEqualTo(1234);
 
     source.evictionPolicy(EvictionPolicy.ALLKEYS_LFU);
     target.evictionPolicy(EvictionPolicy.ALLKEYS_LFU);
     source.inspection().setFrequency(set(source, 0, "k", bytes("12"), -1), 99);
     snapshot();
-    load(NOW);
+    load();
     assertThat(target.inspection().frequency(peek(target, 0, "k"))).isEqualTo(99);
   }
 
@@ -198,8 +196,8 @@ class KeyspaceSnapshotTest {
         .start();
   }
 
-  private KeyspaceLoader load(long nowMillis) throws IOException {
-    KeyspaceLoader loader = new KeyspaceLoader(target, nowMillis);
+  private KeyspaceLoader load() throws IOException {
+    KeyspaceLoader loader = new KeyspaceLoader(target).countingExpiredAt(NOW);
     try (FileChannel file = FileChannel.open(directory.resolve("base.rdb"));
         RdbReader reader = new RdbReader(file, DATABASES, true)) {
       reader.read(loader);

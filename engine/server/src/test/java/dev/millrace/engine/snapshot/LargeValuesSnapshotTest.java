@@ -322,7 +322,7 @@ class LargeValuesSnapshotTest {
     }
 
     void loadInto(CommandRunner target) throws IOException {
-      KeyspaceLoader loader = new KeyspaceLoader(target.keyspace(), CommandRunner.START_MILLIS);
+      KeyspaceLoader loader = new KeyspaceLoader(target.keyspace());
       try (FileChannel file = FileChannel.open(directory.resolve("base.rdb"));
           RdbReader reader = new RdbReader(file, target.keyspace().databases(), true)) {
         reader.read(loader);

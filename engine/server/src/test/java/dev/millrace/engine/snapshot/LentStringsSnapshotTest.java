@@ -45,7 +45,7 @@ class LentStringsSnapshotTest {
 
       try (FileChannel file = FileChannel.open(snapshot.finish());
           RdbReader reader = new RdbReader(file, loaded.keyspace().databases(), true)) {
-        reader.read(new KeyspaceLoader(loaded.keyspace(), loaded.nowMillis()));
+        reader.read(new KeyspaceLoader(loaded.keyspace()));
       }
       assertThat(contents(loaded).equals(atCut)).isTrue();
     }

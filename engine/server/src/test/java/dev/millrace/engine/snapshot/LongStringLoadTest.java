@@ -41,7 +41,7 @@ class LongStringLoadTest {
       source.wire(words(write));
       for (String compression : List.of("yes", "no")) {
         try (CommandRunner target = new CommandRunner(1)) {
-          Watched loader = new Watched(new KeyspaceLoader(target.keyspace(), 0));
+          Watched loader = new Watched(new KeyspaceLoader(target.keyspace()));
           byte[] rdb = rdbOf(source, compression.equals("yes"));
           try (RdbReader reader =
               new RdbReader(Channels.newChannel(new ByteArrayInputStream(rdb)), 16, true)) {

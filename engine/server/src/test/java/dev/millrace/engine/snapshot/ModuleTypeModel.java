@@ -99,7 +99,7 @@ public final class ModuleTypeModel implements AutoCloseable {
     try (CommandRunner loaded = new CommandRunner(RedisVersion.V8_8, 0, plugin.get());
         FileChannel file = FileChannel.open(path);
         RdbReader reader = new RdbReader(file, loaded.keyspace().databases(), true)) {
-      reader.read(new KeyspaceLoader(loaded.keyspace(), loaded.nowMillis()));
+      reader.read(new KeyspaceLoader(loaded.keyspace()));
       return contents(loaded);
     }
   }

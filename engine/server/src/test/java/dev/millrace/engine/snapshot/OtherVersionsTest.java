@@ -29,7 +29,7 @@ class OtherVersionsTest {
   private void load(Rdb rdb) throws IOException {
     try (RdbReader reader =
         new RdbReader(Channels.newChannel(new ByteArrayInputStream(rdb.end(true))), 16, true)) {
-      reader.read(new KeyspaceLoader(runner.keyspace(), KeyspaceLoader.KEEP_EXPIRED));
+      reader.read(new KeyspaceLoader(runner.keyspace()));
     }
   }
 

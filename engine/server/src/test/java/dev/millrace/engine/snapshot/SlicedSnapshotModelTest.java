@@ -134,7 +134,7 @@ class SlicedSnapshotModelTest {
         FileChannel file = FileChannel.open(path);
         RdbReader reader = new RdbReader(file, loaded.keyspace().databases(), true)) {
       loaded.setMillis(cutMillis);
-      reader.read(new KeyspaceLoader(loaded.keyspace(), cutMillis));
+      reader.read(new KeyspaceLoader(loaded.keyspace()));
       return contents(loaded);
     } finally {
       Files.delete(path);

@@ -63,7 +63,7 @@ class StoredListpacksTest {
     try (RdbReader reader =
         new RdbReader(
             Channels.newChannel(new ByteArrayInputStream(rdb.end(true))), 16, true, 1024)) {
-      reader.read(new KeyspaceLoader(runner.keyspace(), KeyspaceLoader.KEEP_EXPIRED));
+      reader.read(new KeyspaceLoader(runner.keyspace()));
     }
   }
 

@@ -89,7 +89,7 @@ final class SeriesRunner implements AutoCloseable {
     try (rdb;
         RdbReader reader =
             new RdbReader(Channels.newChannel(rdb), runner.keyspace().databases(), true)) {
-      reader.read(new KeyspaceLoader(runner.keyspace(), KeyspaceLoader.KEEP_EXPIRED));
+      reader.read(new KeyspaceLoader(runner.keyspace()));
     }
   }
 

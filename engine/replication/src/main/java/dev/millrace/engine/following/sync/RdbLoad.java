@@ -40,7 +40,7 @@ final class RdbLoad implements AutoCloseable {
     chunkMillis = environment.currentTimeMillis();
     dataset = new IncomingDataset(environment, config, policy, () -> chunkMillis);
     loader =
-        new KeyspaceLoader(dataset.keyspace, KeyspaceLoader.KEEP_EXPIRED)
+        new KeyspaceLoader(dataset.keyspace)
             .reservingFor(Math.max(0, bytes))
             .onFunctionLibrary(libraries::add)
             .afterEachKey(() -> KeyLoadDelay.pause(environment, config));

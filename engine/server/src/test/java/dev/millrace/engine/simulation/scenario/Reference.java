@@ -64,7 +64,7 @@ final class Reference implements AutoCloseable {
 
   /** Loads an RDB file, and returns its aux fields. */
   Map<String, String> load(byte[] rdb) throws IOException {
-    KeyspaceLoader loader = new KeyspaceLoader(dataset.keyspace(), KeyspaceLoader.KEEP_EXPIRED);
+    KeyspaceLoader loader = new KeyspaceLoader(dataset.keyspace());
     try (RdbReader reader =
         new RdbReader(
             Channels.newChannel(new ByteArrayInputStream(rdb)),
