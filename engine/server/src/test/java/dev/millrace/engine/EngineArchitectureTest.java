@@ -213,7 +213,7 @@ class EngineArchitectureTest {
           // These classes may create their own Path objects. They use such a path only as a label
           // or to read /proc, never to open a data file.
           .and()
-          .haveNameNotMatching(".*\\.(Bases|AofCreator|LogDirectories|PreviousLog|AgeFile)")
+          .haveNameNotMatching(".*\\.(Bases|AofCreator|PreviousLog|AgeFile)")
           .should()
           .callMethod(Path.class, "of", String.class, String[].class)
           .orShould()

@@ -84,8 +84,30 @@ class VotersTest {
       voter.restart();
       assertThat(info(voter)).contains("voter_address:" + own);
 
+      voter.kill();
+      assertThatThrownBy(() -> voter.restart("--replica-announce-ip", "127.0.0.1"))
+          .hasMessageContaining("has the Raft log of " + own);
+
       voter.loseDisk();
       assertThatThrownBy(voter::restart).hasMessageContaining("several entries");
+    }
+  }
+
+  @Test
+  void anAddedVoterShouldKeepItsHostNameBesideItsRaftLog() throws Exception {
+    int port = ServerProcess.freePort();
+    String own = "localhost:" + port;
+    try (VoterProcess first = singleVoter()) {
+      eventually(() -> assertThat(lead(first, 1, "a")).startsWith("[granted"));
+      try (VoterProcess added =
+          new VoterProcess(port, VoterProcess.address(first.port()) + " " + own)) {
+        eventually(() -> assertThat(change(first, "ADD", own)).isEqualTo("OK"));
+
+        assertThat(added.directory()).isDirectoryRecursivelyContaining("glob:**/votes/*/name");
+        added.kill();
+        added.restart();
+        eventually(() -> assertThat(info(added, "voter_ready")).isEqualTo("1"));
+      }
     }
   }
 

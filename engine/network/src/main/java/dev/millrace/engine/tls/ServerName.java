@@ -1,6 +1,6 @@
 package dev.millrace.engine.tls;
 
-import java.net.InetAddress;
+import dev.millrace.engine.config.HostNames;
 import java.util.List;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLParameters;
@@ -12,7 +12,7 @@ final class ServerName {
 
   /** Sends the host name as SNI. By default Java does so only for names that contain a dot. */
   static void indicate(SSLSocket socket, String host) {
-    if (isAddress(host)) {
+    if (HostNames.isIpAddress(host)) {
       return;
     }
     try {
@@ -22,15 +22,6 @@ final class ServerName {
     } catch (IllegalArgumentException notAHostName) {
       // Omit SNI for an invalid name, such as one with an underscore. Java servers would
       // abort the handshake.
-    }
-  }
-
-  private static boolean isAddress(String host) {
-    try {
-      InetAddress _ = InetAddress.ofLiteral(host);
-      return true;
-    } catch (IllegalArgumentException name) {
-      return false;
     }
   }
 }

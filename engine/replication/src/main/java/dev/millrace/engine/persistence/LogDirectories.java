@@ -1,5 +1,6 @@
 package dev.millrace.engine.persistence;
 
+import dev.millrace.engine.config.HostNames;
 import dev.millrace.aof.directory.TemporaryNames;
 import dev.millrace.aof.files.DirectoryInUseException;
 import dev.millrace.aof.files.DirectoryLock;
@@ -55,17 +56,9 @@ public final class LogDirectories implements AutoCloseable {
     long plain = config.network.port.value();
     long port = plain != 0 ? plain : config.tls.port.value();
     String process = "process " + ProcessHandle.current().pid();
-    String host = host();
+    // PIDs are not unique across containers.
+    String host = HostNames.ofMachine();
     return process + (port == 0 ? "" : ", port " + port) + (host.isEmpty() ? "" : ", host " + host);
-  }
-
-  /** The host name, needed because PIDs are not unique across containers. */
-  private static String host() {
-    try {
-      return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
-    } catch (IOException e) {
-      return "";
-    }
   }
 
   /**

@@ -1,7 +1,7 @@
 package dev.millrace.engine.sentinel;
 
+import dev.millrace.engine.config.HostNames;
 import dev.millrace.engine.net.Machine;
-import io.netty.util.NetUtil;
 import java.net.UnknownHostException;
 import java.util.HashMap;
 import java.util.Map;
@@ -41,7 +41,7 @@ final class Hosts {
    * result.
    */
   String addressOf(String host) {
-    if (isAddress(host)) {
+    if (HostNames.isIpAddress(host)) {
       return host;
     }
     if (!cache.containsKey(host)) {
@@ -53,7 +53,7 @@ final class Hosts {
   /** Resolves a name, bypassing the cache. */
   void lookUp(String host, Consumer<String> then) {
     Executor executor = sentinel;
-    if (isAddress(host)) {
+    if (HostNames.isIpAddress(host)) {
       then.accept(host);
     } else if (executor == null) {
       found(host, find(host), then);
@@ -76,10 +76,6 @@ final class Hosts {
     }
     cache.put(host, address);
     then.accept(address);
-  }
-
-  private static boolean isAddress(String host) {
-    return NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host);
   }
 
   private String find(String host) {

@@ -1,11 +1,11 @@
 package dev.millrace.engine.web;
 
+import dev.millrace.engine.config.HostNames;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.base64.Base64;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import io.netty.util.NetUtil;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.Optional;
@@ -50,8 +50,7 @@ record Access(String boundHost, boolean isLoopback, Supplier<byte[]> password) {
     String host = hostAndPort.replaceFirst(":\\d*$", "");
     return host.equalsIgnoreCase("localhost")
         || host.equalsIgnoreCase(boundHost)
-        || NetUtil.isValidIpV4Address(host)
-        || NetUtil.isValidIpV6Address(host);
+        || HostNames.isIpAddress(host);
   }
 
   private static byte[] passwordIn(String authorization) {

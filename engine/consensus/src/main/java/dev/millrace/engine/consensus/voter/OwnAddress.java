@@ -1,5 +1,6 @@
 package dev.millrace.engine.consensus.voter;
 
+import dev.millrace.engine.config.HostNames;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.net.BindName;
 import java.io.IOException;
@@ -22,6 +23,10 @@ final class OwnAddress {
   interface Resolver {
     InetAddress resolve(String host) throws UnknownHostException;
   }
+
+  /** The entries with a local address that is or is not in {@code bind}, and the unknown hosts. */
+  private record Lookup(
+      List<ReplicaOf> reachable, List<ReplicaOf> unbound, List<String> unresolved) {}
 
   private final Resolver resolver;
   private final boolean ipv6Only;
@@ -82,52 +87,35 @@ final class OwnAddress {
   }
 
   /**
-   * Finds this voter's entry in the list by its port and local address, preferring an address in
-   * {@code bind}. Unresolvable names are skipped, because a stopped container has no DNS name.
+   * Finds this voter's entry in the list by its port, its names and its local address, preferring
+   * an address in {@code bind}.
    *
    * <p>Another voter's name can still resolve to an address that this machine has taken over. With
-   * that entry, this voter would vote in the other's name, so it never chooses among several.
-   *
-   * @param ownNames what this voter is known as; if one of them is a listed host, no later name and
-   *     no other host counts
+   * that entry, this voter would vote in the other's name. So DNS chooses only among the entries
+   * that {@code names} allows, and only if just one of them leads here.
    */
-  ReplicaOf findIn(List<ReplicaOf> voters, List<Integer> ports, List<String> ownNames)
-      throws IOException {
+  ReplicaOf findIn(List<ReplicaOf> voters, List<Integer> ports, OwnNames names) throws IOException {
     List<ReplicaOf> onOwnPort =
         voters.stream().filter(each -> ports.contains(each.port())).toList();
-    List<ReplicaOf> named = named(onOwnPort, ownNames);
-    List<ReplicaOf> reachable = new ArrayList<>();
-    List<ReplicaOf> unbound = new ArrayList<>();
-    List<String> unresolved = new ArrayList<>();
-    for (ReplicaOf voter : named.isEmpty() ? onOwnPort : named) {
-      try {
-        InetAddress address = resolver.resolve(voter.host());
-        if (isLocal(address)) {
-          (isBound(address) ? reachable : unbound).add(voter);
-        }
-      } catch (UnknownHostException e) {
-        unresolved.add(voter.host());
-      }
+    List<ReplicaOf> ips =
+        onOwnPort.stream().filter(each -> HostNames.isIpAddress(each.host())).toList();
+    OwnNames.Named named = names.findIn(onOwnPort, !lookUp(ips).reachable.isEmpty());
+    Lookup found = lookUp(named == null ? onOwnPort : named.entries());
+    if (!found.reachable.isEmpty()) {
+      return theOnly(found.reachable);
     }
-    if (!reachable.isEmpty()) {
-      return theOnly(reachable);
-    }
-    if (unbound.isEmpty() && !named.isEmpty()) {
-      throw new IOException(
-          "this voter is "
-              + named.getFirst().text()
-              + ", but that name does not lead to this machine. Start it again once DNS has its"
-              + " current address. To run another voter here, use an empty directory, and its host"
-              + " in replica-announce-ip");
-    }
-    if (unbound.isEmpty()) {
+    if (named != null) {
+      requireNoOtherVoter(named, found, onOwnPort);
+    } else if (found.unbound.isEmpty()) {
       throw new IOException(
           "consensus-voters does not include this server (port "
               + ports.getFirst()
               + "): add the address at which the other voters reach it"
-              + (unresolved.isEmpty() ? "" : "; these names do not resolve: " + unresolved));
+              + (found.unresolved.isEmpty()
+                  ? ""
+                  : "; these names do not resolve: " + found.unresolved));
     }
-    ReplicaOf self = theOnly(unbound);
+    ReplicaOf self = theOnly(found.unbound);
     LOG.warn(
         "This voter is listed as {}, but bind does not include that address: other voters cannot"
             + " reach it. Add the address to bind.",
@@ -135,12 +123,35 @@ final class OwnAddress {
     return self;
   }
 
-  private static List<ReplicaOf> named(List<ReplicaOf> voters, List<String> names) {
-    return names.stream()
-        .map(name -> voters.stream().filter(each -> each.host().equalsIgnoreCase(name)).toList())
-        .filter(entries -> !entries.isEmpty())
-        .findFirst()
-        .orElse(List.of());
+  /** Checks a name that leads to no address in {@code bind}. */
+  private void requireNoOtherVoter(OwnNames.Named named, Lookup found, List<ReplicaOf> onOwnPort)
+      throws IOException {
+    if (found.unbound.isEmpty()) {
+      throw named.refusal(
+          "that name does not lead to this machine. Start it again once DNS has its current"
+              + " address");
+    }
+    List<ReplicaOf> others = lookUp(onOwnPort).reachable;
+    if (!others.isEmpty()) {
+      throw named.refusal(
+          "bind has the address of " + others.getFirst().text() + " instead. Correct bind or DNS");
+    }
+  }
+
+  /** A name may not resolve because a stopped container has no DNS record. */
+  private Lookup lookUp(List<ReplicaOf> voters) throws IOException {
+    Lookup found = new Lookup(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+    for (ReplicaOf voter : voters) {
+      try {
+        InetAddress address = resolver.resolve(voter.host());
+        if (isLocal(address)) {
+          (isBound(address) ? found.reachable : found.unbound).add(voter);
+        }
+      } catch (UnknownHostException e) {
+        found.unresolved.add(voter.host());
+      }
+    }
+    return found;
   }
 
   private static ReplicaOf theOnly(List<ReplicaOf> local) throws IOException {

@@ -1,15 +1,14 @@
 package dev.millrace.engine.consensus.voter;
 
 import dev.millrace.aof.files.WholeFile;
-import io.netty.util.NetUtil;
+import dev.millrace.engine.config.ReplicaOf;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Stores the host name under which a voter keeps its Raft log, so that outdated DNS records cannot
- * give it another name at a restart.
+ * Stores whose Raft log a directory holds, which Ratis does not record. A voter on another's log
+ * would vote at once, without the decisions that only its own log had.
  */
 final class OwnNameFile {
   private final Path path;
@@ -21,16 +20,17 @@ final class OwnNameFile {
     path = directory.resolve("name");
   }
 
-  /** The stored name; empty if there is none. */
+  /**
+   * The stored {@code host:port}. 0.10.0 stored only a host name, and earlier releases nothing,
+   * which reads as empty.
+   */
   String read() throws IOException {
-    return Files.exists(path) ? Files.readString(path, StandardCharsets.ISO_8859_1).strip() : "";
+    return new String(WholeFile.readIfExists(path), StandardCharsets.UTF_8).strip();
   }
 
-  /** Stores a host name. An IP address needs no record, because no DNS is asked for it. */
-  void write(String host) throws IOException {
-    boolean isAddress = NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host);
-    if (!isAddress && !host.equals(read())) {
-      byte[] line = (host + "\n").getBytes(StandardCharsets.ISO_8859_1);
+  void write(ReplicaOf self) throws IOException {
+    if (!self.text().equals(read())) {
+      byte[] line = (self.text() + "\n").getBytes(StandardCharsets.UTF_8);
       WholeFile.write(path, path.resolveSibling("name.tmp"), line);
     }
   }

@@ -1,5 +1,6 @@
 package dev.millrace.engine.consensus.voter;
 
+import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.consensus.group.Answer;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Proposal;
@@ -8,6 +9,7 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -44,6 +46,7 @@ final class RegisterMachine extends BaseStateMachine {
   private final Listener listener;
   private volatile String deploymentId = Deployment.NO_ID;
   private @Nullable DeploymentIdFile idFile;
+  private volatile @Nullable ReplicaOf owner;
 
   /** Receives the events that the voter must act on. */
   interface Listener {
@@ -57,6 +60,11 @@ final class RegisterMachine extends BaseStateMachine {
   /** Creates a state machine with no groups. */
   RegisterMachine(Listener listener) {
     this.listener = listener;
+  }
+
+  /** Names the voter whose Raft log this is. Call before Ratis starts. */
+  void belongsTo(ReplicaOf self) {
+    owner = self;
   }
 
   Register register() {
@@ -98,7 +106,10 @@ final class RegisterMachine extends BaseStateMachine {
       throws IOException {
     super.initialize(server, group, raftStorage);
     storage.init(raftStorage);
-    idFile = new DeploymentIdFile(raftStorage.getStorageDir().getRoot().toPath());
+    // Ratis has created the directory just now, or for a new voter only when it is added.
+    Path directory = raftStorage.getStorageDir().getRoot().toPath();
+    new OwnNameFile(directory).write(Objects.requireNonNull(owner));
+    idFile = new DeploymentIdFile(directory);
     deploymentId = idFile.read();
     getLifeCycle().startAndTransition(this::load, IOException.class);
   }

@@ -3,6 +3,7 @@ package dev.millrace.engine.consensus.voter;
 import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.HostNames;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.plugin.PluginContext;
@@ -10,6 +11,8 @@ import dev.millrace.engine.pubsub.Frame;
 import dev.millrace.engine.pubsub.PubSub;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -42,9 +45,14 @@ final class Voter implements RegisterMachine.Listener, AutoCloseable {
         Stream.of(config.network.port.intValue(), config.tls.port.intValue())
             .sorted(Comparator.comparing(port -> port == 0))
             .toList();
-    OwnNameFile name = new OwnNameFile(RaftSettings.stateIn(config.persistence.directory()));
-    String announced = config.replication.replicaAnnounceIp.value();
-    ReplicaOf self = address.findIn(configured, ports, List.of(announced, name.read()));
+    Path raftLog = RaftSettings.stateIn(config.persistence.directory());
+    OwnNames names =
+        new OwnNames(
+            config.replication.replicaAnnounceIp.value(),
+            HostNames.ofMachine(),
+            Files.exists(raftLog) ? new OwnNameFile(raftLog).read() : null);
+    ReplicaOf self = address.findIn(configured, ports, names);
+    machine.belongsTo(self);
     CatchUp catchUp = new CatchUp(config.persistence.directory());
     RaftPortGuard guard =
         new RaftPortGuard(
@@ -70,7 +78,6 @@ final class Voter implements RegisterMachine.Listener, AutoCloseable {
     RaftVoters raft =
         new RaftVoters(settings, self, running.isEmpty() ? configured : running, machine);
     voters = raft;
-    name.write(self.host());
     RaftProbe probe = new RaftProbe(settings, self);
     DeploymentWatch watch =
         new DeploymentWatch(deployment, deploymentGuard, faults, raft, probe, configured);

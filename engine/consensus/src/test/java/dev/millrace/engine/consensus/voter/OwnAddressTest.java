@@ -1,32 +1,47 @@
 package dev.millrace.engine.consensus.voter;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.millrace.engine.config.ReplicaOf;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class OwnAddressTest {
-  /** Both names resolve to this machine, as after a pod has taken over another pod's address. */
-  private static final List<ReplicaOf> STALE_NAMES =
-      List.of(new ReplicaOf("voter-0", 7), new ReplicaOf("voter-1", 7));
+  private static final OwnNames NO_NAMES = new OwnNames("", "", null);
 
+  /** A name that begins with {@code voter-} leads to 127.0.0.1. */
   private static OwnAddress boundTo(String... bind) throws IOException {
     return new OwnAddress(
         List.of(bind),
         host -> {
-          if (host.equals("stopped")) {
+          if (host.startsWith("stopped")) {
             throw new UnknownHostException(host);
           }
           return InetAddress.ofLiteral(host.startsWith("voter-") ? "127.0.0.1" : host);
         });
+  }
+
+  /**
+   * Returns the entry of a voter on port 7, or its refusal. Without a port, a host has that one.
+   */
+  private static String outcome(String bind, String list, OwnNames names) {
+    List<ReplicaOf> voters =
+        Stream.of(list.split(" "))
+            .map(each -> Objects.requireNonNullElse(ReplicaOf.parse(each), new ReplicaOf(each, 7)))
+            .toList();
+    try {
+      return boundTo(bind).findIn(voters, List.of(7, 0), names).text();
+    } catch (IOException refusal) {
+      return String.valueOf(refusal.getMessage());
+    }
   }
 
   @Test
@@ -47,34 +62,76 @@ class OwnAddressTest {
     ReplicaOf self = new ReplicaOf("127.0.0.2", 7);
     List<ReplicaOf> voters =
         List.of(new ReplicaOf("stopped", 7), new ReplicaOf("127.0.0.1", 7), self);
-    assertThat(boundTo("127.0.0.2").findIn(voters, List.of(0, 7), List.of())).isEqualTo(self);
+    assertThat(boundTo("127.0.0.2").findIn(voters, List.of(0, 7), NO_NAMES)).isEqualTo(self);
   }
 
-  @Test
-  void theFirstListedOwnNameShouldDecideAmongNamesThatLeadHere() throws IOException {
-    assertThat(boundTo("*").findIn(STALE_NAMES, List.of(7), List.of("", "Voter-1", "voter-0")))
-        .isEqualTo(STALE_NAMES.getLast());
+  /** An empty column {@code stored} is an empty directory, and {@code ''} a log without a name. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      useHeadersInDisplayName = true,
+      textBlock =
+          """
+          bind      | list                    | announced | machine     | stored      | entry
+          *         | voter-0 voter-1         | Voter-1   | ''          |             | voter-1:7
+          *         | voter-0 voter-1         | voter-1   | voter-0     |             | voter-1:7
+          *         | voter-0 voter-1         | ''        | Voter-1     |             | voter-1:7
+          *         | voter-0 voter-1         | ''        | voter-1.lan | ''          | voter-1:7
+          *         | voter-10.a voter-1.a    | ''        | voter-1     |             | voter-1.a:7
+          *         | stopped.a voter-1       | ''        | stopped.b   |             | voter-1:7
+          *         | voter-0 voter-1         | ''        | other       | voter-1:7   | voter-1:7
+          *         | voter-0 voter-1         | ''        | ''          | voter-1     | voter-1:7
+          *         | voter-0.a voter-1.a     | voter-1.a | voter-1     | voter-1.a   | voter-1.a:7
+          *         | voter-0.a voter-0.b     | ''        | voter-0     | voter-0.b:7 | voter-0.b:7
+          *         | stopped voter-1         | unlisted  | ''          | ''          | voter-1:7
+          *         | voter-0 voter-1         | unlisted  | ''          | voter-1:7   | voter-1:7
+          *         | voter-0:8 voter-1       | ''        | voter-0     |             | voter-1:7
+          *         | 192.0.2.1 voter-1       | ''        | '192'       |             | voter-1:7
+          127.0.0.2 | voter-0 127.0.0.2       | ''        | voter-0     |             | 127.0.0.2:7
+          127.0.0.2 | stopped voter-1         | ''        | voter-1     | voter-1:7   | voter-1:7
+          """)
+  void aVoterShouldFindItsOwnEntry(
+      String bind,
+      String list,
+      String announced,
+      String machine,
+      @Nullable String stored,
+      String entry) {
+    assertThat(outcome(bind, list, new OwnNames(announced, machine, stored))).isEqualTo(entry);
   }
 
   @ParameterizedTest
-  @CsvSource({"*, ''", "*, unlisted", "127.0.0.2, ''"})
-  void shouldNotGuessAmongNamesThatLeadHere(String bind, String announced) {
-    assertThatThrownBy(() -> boundTo(bind).findIn(STALE_NAMES, List.of(7), List.of(announced)))
-        .hasMessageContainingAll("[voter-0:7, voter-1:7]", "replica-announce-ip");
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"stopped", "192.0.2.1"})
-  void shouldNotTakeAnotherNameWhileItsOwnDoesNotLeadHere(String own) {
-    List<ReplicaOf> voters = List.of(STALE_NAMES.getFirst(), new ReplicaOf(own, 7));
-    assertThatThrownBy(() -> boundTo("*").findIn(voters, List.of(7), List.of(own)))
-        .hasMessageStartingWith("this voter is " + own + ":7, but that name does not lead");
-  }
-
-  @Test
-  void shouldListUnresolvedHostNamesInTheError() {
-    assertThatThrownBy(
-            () -> boundTo("*").findIn(List.of(new ReplicaOf("stopped", 7)), List.of(7), List.of()))
-        .hasMessageContaining("do not resolve: [stopped]");
+  @CsvSource(
+      delimiter = '|',
+      useHeadersInDisplayName = true,
+      textBlock =
+          """
+          bind      | list                | announced | machine | stored      | refusal
+          *         | voter-0 voter-1     | voter-1   | ''      | voter-0:7   | Raft log of voter-0:7.
+          *         | voter-0 voter-1     | voter-1   | ''      | voter-0     | Raft log of voter-0.
+          *         | voter-0 voter-1     | ''        | voter-1 | voter-0:7   | Raft log of voter-0:7.
+          127.0.0.3 | 127.0.0.2 127.0.0.3 | 127.0.0.3 | ''      | 127.0.0.2:7 | Raft log of 127.0.0.2:7.
+          127.0.0.3 | 127.0.0.2 127.0.0.3 | ''        | ''      | 127.0.0.2:7 | address of 127.0.0.3:7
+          127.0.0.3 | 127.0.0.2 127.0.0.3 | 127.0.0.2 | ''      |             | address of 127.0.0.3:7
+          *         | voter-0 voter-0:8   | ''        | ''      | voter-0:8   | which is no entry
+          *         | voter-1             | voter-1   | ''      | voter-0:7   | which is no entry
+          *         | voter-0 stopped     | ''        | stopped |             | does not lead to this
+          *         | voter-0 stopped.lan | ''        | stopped | ''          | does not lead to this
+          *         | voter-0 stopped     | stopped   | ''      |             | does not lead to this
+          *         | voter-0 192.0.2.1   | ''        | ''      | 192.0.2.1:7 | does not lead to this
+          *         | voter-0 stopped     | stoped    | ''      |             | has no such host
+          *         | voter-0 voter-1     | ''        | other   |             | [voter-0:7, voter-1:7]
+          127.0.0.2 | voter-0 voter-1     | ''        | ''      | ''          | [voter-0:7, voter-1:7]
+          *         | voter-0.a voter-0.b | ''        | voter-0 |             | several entries
+          *         | stopped             | ''        | ''      |             | do not resolve: [stopped]
+          """)
+  void aVoterShouldNeverTakeTheNameOrTheRaftLogOfAnother(
+      String bind,
+      String list,
+      String announced,
+      String machine,
+      @Nullable String stored,
+      String refusal) {
+    assertThat(outcome(bind, list, new OwnNames(announced, machine, stored))).contains(refusal);
   }
 }
