@@ -344,7 +344,7 @@ public final class SegmentedLog implements AutoCloseable {
 
   /** Prepares a rollback to a boundary of a command, once the whole stream is written. */
   public LogCut prepareCut(DivergencePoint fork) throws IOException {
-    return new LogCut(catalog, compression, fork);
+    return new LogCut(catalog, compression, checks, fork);
   }
 
   /**
@@ -360,6 +360,9 @@ public final class SegmentedLog implements AutoCloseable {
       retention.idsBeganAt(0);
       return LogStart.replaceAll(catalog, base, draft.isRenewal(), newHistory);
     });
+    if (!draft.isRenewal()) {
+      checks.forgetDoubtsFrom(0);
+    }
   }
 
   /** Closes the ledger. The journal must have stopped. */

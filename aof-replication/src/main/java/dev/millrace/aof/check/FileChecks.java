@@ -89,6 +89,11 @@ public final class FileChecks {
     doubts = SuspectCommands.in(store);
   }
 
+  /** Called once the commands from this offset on are gone, so that they cause no full sync. */
+  public void forgetDoubtsFrom(long end) {
+    doubts = doubts.stream().filter(offset -> offset < end).toList();
+  }
+
   /**
    * Returns the minimum offset for a new base snapshot that repairs the AOF. With such a base, a
    * restart no longer needs any missing or corrupt file. Returns {@link #NO_REPAIR} if no repair is

@@ -114,7 +114,8 @@ public final class SuspectCommands {
             : "each of " + offsets.size() + " commands from offset " + first + " on";
     return ("%s has a run of zero bytes and no checksum, so a power cut may"
             + " have corrupted it. %s lists the offsets, and `millrace aof dump` prints the commands."
-            + " If those values should contain such runs, delete that file. Otherwise get the dataset from another"
+            + " A replica takes a full sync by itself. On a master, delete that file if those values"
+            + " should contain such runs. Otherwise get the dataset from another"
             + " server, or stop the server and run `millrace aof truncate %s %d`")
         .formatted(
             which,

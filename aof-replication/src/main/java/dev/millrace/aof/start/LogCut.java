@@ -1,5 +1,6 @@
 package dev.millrace.aof.start;
 
+import dev.millrace.aof.check.FileChecks;
 import dev.millrace.aof.compression.SegmentCompression;
 import dev.millrace.aof.core.BaseInfo;
 import dev.millrace.aof.core.Catalog;
@@ -33,6 +34,7 @@ public final class LogCut implements AutoCloseable {
 
   private final Catalog log;
   private final SegmentCompression compression;
+  private final FileChecks checks;
   private final SegmentStore store;
   private final SegmentName segment;
   private final LogRollback.Step step;
@@ -45,10 +47,12 @@ public final class LogCut implements AutoCloseable {
    *
    * @param fork the new end of the AOF; a command or transaction boundary
    */
-  public LogCut(Catalog log, SegmentCompression compression, DivergencePoint fork)
+  public LogCut(
+      Catalog log, SegmentCompression compression, FileChecks checks, DivergencePoint fork)
       throws IOException {
     this.log = log;
     this.compression = compression;
+    this.checks = checks;
     this.store = log.store();
     Segment last = log.requireSegmentAt(fork.offset());
     long end = log.writtenOffset();
@@ -115,6 +119,7 @@ public final class LogCut implements AutoCloseable {
           now,
           log.environment().monotonicMillis());
     });
+    checks.forgetDoubtsFrom(step.fork().offset());
   }
 
   /**

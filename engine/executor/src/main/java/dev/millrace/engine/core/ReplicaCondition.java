@@ -158,7 +158,7 @@ public final class ReplicaCondition {
     if (!lacksWrite && !lacksKeys()) {
       lacksWrite = true;
       LOG.error(
-          "The master sent {}, so the datasets differ. This replica will not be promoted automatically until a full sync; CLIENT KILL TYPE master starts one",
+          "The master sent {}, so the datasets differ. This replica will not be promoted automatically until it has had a full sync",
           command);
       if (lostWriteStore != null) {
         lostWriteStore.save(command);

@@ -1,5 +1,6 @@
 package dev.millrace.engine.following;
 
+import dev.millrace.engine.following.sync.SelfRepair;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.admin.info.InfoSection;
@@ -106,6 +107,7 @@ public final class Following implements AutoCloseable {
   private final ReplicaPosition position;
   private final KeyspaceSwap datasets;
   private final SkipAhead skipAhead;
+  private final SelfRepair repair;
   private final MasterStreamQueue queue;
   private final RollbackProgress rollbackProgress;
   private final StreamOwnership ownership;
@@ -203,11 +205,12 @@ public final class Following implements AutoCloseable {
             storage.snapshots()::isCongested,
             new CatchUpPace(storage.catchUp(), core.condition().age(), storage.catchUpPressure()));
 
-    ownership = new StreamOwnership(storage, replication, core.condition(), dataset, clients);
+    ownership = new StreamOwnership(config.replication, storage, replication, core.condition(), dataset, clients);
     LostMaster lostMaster =
         new LostMaster(clients, dataset.keyspace, store, core.environment()::nanoTime);
     datasets = newSwap(listeners.tracking());
     skipAhead = newSkipAhead();
+    repair = newSelfRepair();
     LinkFollower follower = newFollower(lostMaster, linkSettings.masterCheck(), plugins);
     follower.onStream(skipAhead::streamBegins);
     role =
@@ -244,6 +247,17 @@ public final class Following implements AutoCloseable {
         storage.snapshots(),
         core.scripts(),
         tracking);
+  }
+
+  private SelfRepair newSelfRepair() {
+    return new SelfRepair(
+        core.config().replication,
+        link,
+        position,
+        core.dataset().keyspace,
+        storage.store().log(),
+        executor,
+        core.clock());
   }
 
   private SkipAhead newSkipAhead() {
@@ -304,7 +318,6 @@ public final class Following implements AutoCloseable {
     SyncSpace space =
         new SyncSpace(storage, new ReplacedFiles(config.persistence::rdbFile), executor);
     return new LinkFollower(
-        config.replication,
         ownership,
         link,
         queue,
@@ -327,6 +340,7 @@ public final class Following implements AutoCloseable {
             config,
             dataset.keyspace::sourceFacts,
             executor),
+        repair,
         executor);
   }
 
@@ -449,12 +463,13 @@ public final class Following implements AutoCloseable {
 
   /**
    * Returns a periodic job that tracks this replica's data age. The job also tells the master
-   * whether this replica could accept writes after a failover, and fetches older segments.
+   * whether this replica could accept writes after a failover, repairs the dataset, and fetches older segments.
    */
   public Periodic statusJob() {
     return nowMillis -> {
       ageWatch.tick(nowMillis);
       skipAhead.tick();
+      repair.tick(nowMillis);
       obstacles.tick(nowMillis);
       historyFetch.tick(nowMillis);
     };

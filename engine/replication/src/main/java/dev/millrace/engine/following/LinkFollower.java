@@ -3,7 +3,6 @@ package dev.millrace.engine.following;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.resync.BaseTrailer;
 import dev.millrace.backlog.ReplicationId;
-import dev.millrace.engine.config.ReplicationSettings;
 import dev.millrace.engine.following.link.BaseResumer;
 import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.following.link.MasterConnection;
@@ -16,6 +15,7 @@ import dev.millrace.engine.following.sync.FullSyncOffer;
 import dev.millrace.engine.following.sync.FullSyncStarter;
 import dev.millrace.engine.following.sync.MasterVetting;
 import dev.millrace.engine.following.sync.Rejoin;
+import dev.millrace.engine.following.sync.SelfRepair;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -31,7 +31,6 @@ import org.jspecify.annotations.Nullable;
 final class LinkFollower implements MasterLink.Follower, BaseResumer {
   private static final long REPLAY_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  private final ReplicationSettings settings;
   private final StreamOwnership stream;
   private final CurrentLink link;
   private final MasterStreamQueue queue;
@@ -39,6 +38,7 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   private final FullSyncStarter fullSyncs;
   private final Rejoin rejoin;
   private final MasterVetting vetting;
+  private final SelfRepair repair;
   private final ExecutorCalls executor;
 
   // Called on the executor thread.
@@ -48,7 +48,6 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   private Consumer<Boolean> failoverAnswered = accepted -> {};
 
   LinkFollower(
-      ReplicationSettings settings,
       StreamOwnership stream,
       CurrentLink link,
       MasterStreamQueue queue,
@@ -56,8 +55,8 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
       FullSyncStarter fullSyncs,
       Rejoin rejoin,
       MasterVetting vetting,
+      SelfRepair repair,
       ExecutorCalls executor) {
-    this.settings = settings;
     this.stream = stream;
     this.link = link;
     this.queue = queue;
@@ -65,6 +64,7 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
     this.fullSyncs = fullSyncs;
     this.rejoin = rejoin;
     this.vetting = vetting;
+    this.repair = repair;
     this.executor = executor;
   }
 
@@ -91,9 +91,7 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
         position.reconfigureDelay();
         queue.restart();
       }
-      return from.asksForFailover()
-          ? stream.failoverPosition()
-          : stream.psyncPosition(settings.replSyncLess.value());
+      return from.asksForFailover() ? stream.failoverPosition() : stream.psyncPosition();
     });
   }
 
@@ -137,6 +135,12 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
     // rollback can leave the dataset empty, which requires a full sync. So ask for our position
     // again.
     return local.equals(wanted) ? position(from) : wanted;
+  }
+
+  @Override
+  public boolean beginsRepair(MasterLink from, MasterConnection connection)
+      throws IOException, InterruptedException {
+    return repair.begins(from, connection, receivedPart() != null);
   }
 
   @Override

@@ -86,6 +86,9 @@ final class MasterFacts {
       out.field("repl_stuck", 1);
       out.field("repl_stuck_reason", stuckReason);
     }
+    if (condition.lacksWrite()) {
+      out.field("repl_differs", 1);
+    }
     // Report priority 0 if this replica must not be promoted. Both Millrace and Redis Sentinels
     // skip replicas with that priority.
     boolean isFit =

@@ -5,6 +5,7 @@ import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.Effects;
+import dev.millrace.engine.config.ReplicationSettings;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.following.link.MasterHistory;
@@ -29,6 +30,7 @@ import dev.millrace.engine.replication.ReplicaLinks;
  */
 final class StreamOwnership {
   private final Environment environment;
+  private final ReplicationSettings settings;
   private final ReplicationStream stream;
   private final ReplicaLinks replication;
   private final ReplicaCondition condition;
@@ -38,12 +40,14 @@ final class StreamOwnership {
   private final BaseRequests requests;
 
   StreamOwnership(
+      ReplicationSettings settings,
       Storage storage,
       ReplicaLinks replication,
       ReplicaCondition condition,
       Dataset dataset,
       Clients clients) {
     this.environment = dataset.environment;
+    this.settings = settings;
     this.stream = storage.store().stream();
     this.replication = replication;
     this.condition = condition;
@@ -160,22 +164,17 @@ final class StreamOwnership {
     replication.closeReplicas();
   }
 
-  /**
-   * The position to request from a master in PSYNC.
-   *
-   * @param allowsIncomplete whether an incomplete dataset is acceptable, because {@code
-   *     repl-sync-less} is on
-   */
-  MasterLink.Position psyncPosition(boolean allowsIncomplete) {
+  /** The position to request from a master in PSYNC. */
+  MasterLink.Position psyncPosition() {
     long offset = stream.offset();
     ReplicationHistory history = replication.history();
     // If repl-sync-less skipped the full sync and has since been turned off, ask for a full sync to
     // get the missing keys.
-    boolean lacking = condition.lacksKeys() && !allowsIncomplete;
+    boolean lacking = condition.lacksKeys() && !settings.replSyncLess.value();
     return new MasterLink.Position(
         history.psyncId(offset),
         offset,
-        history.isBlank(offset) || condition.isDiverged() || condition.lacksWrite() || lacking);
+        history.isBlank(offset) || condition.isDiverged() || lacking);
   }
 
   /**

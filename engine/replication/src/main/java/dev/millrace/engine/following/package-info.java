@@ -29,6 +29,8 @@
  *   <li>With {@code repl-apply-delay}, {@code StreamIntake} appends complete commands and
  *       transactions to our stream. {@code DelayedApply} applies them from our own AOF ({@code
  *       LogReread}) once they are due ({@code ApplySchedule}).
+ *   <li>A replica on which a write has failed, or that has a command in doubt, asks for a full sync
+ *       at growing intervals ({@code SelfRepair}).
  *   <li>REPLICAOF NO ONE starts a new replication ID; the old ID stays valid up to the current
  *       offset.
  * </ol>

@@ -14,14 +14,19 @@ class LinkFollowerTest {
       parts.config.replication.replApplyDelay.value(3600);
       StreamOwnership stream =
           new StreamOwnership(
-              parts.storage, parts.replication, parts.condition, parts.dataset, parts.clients);
+              parts.config.replication,
+              parts.storage,
+              parts.replication,
+              parts.condition,
+              parts.dataset,
+              parts.clients);
       LinkFollower follower =
           new LinkFollower(
-              parts.config.replication,
               stream,
               parts.link,
               parts.queue,
               parts.position,
+              null,
               null,
               null,
               null,

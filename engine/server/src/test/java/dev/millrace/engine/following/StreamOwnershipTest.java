@@ -25,7 +25,12 @@ class StreamOwnershipTest {
   private final FollowerParts parts = new FollowerParts();
   private final StreamOwnership stream =
       new StreamOwnership(
-          parts.storage, parts.replication, parts.condition, parts.dataset, parts.clients);
+          parts.config.replication,
+          parts.storage,
+          parts.replication,
+          parts.condition,
+          parts.dataset,
+          parts.clients);
 
   @BeforeEach
   void follow() throws IOException {
@@ -44,7 +49,7 @@ class StreamOwnershipTest {
 
   @Test
   void l5_promotionShouldKeepThePreviousReplicationIdValid() {
-    assertThat(stream.psyncPosition(false).id()).isEqualTo(MASTER_ID);
+    assertThat(stream.psyncPosition().id()).isEqualTo(MASTER_ID);
     assertThat(parts.dataset.keyspace.expiryMode()).isEqualTo(ExpiryMode.HIDE);
     stream.becomeMaster();
     assertThat(stream.history().id()).isNotIn(OWN_ID, MASTER_ID);
@@ -55,7 +60,7 @@ class StreamOwnershipTest {
   @Test
   void l5_aDivergedDatasetShouldPreventPartialResyncs() {
     parts.condition.diverged();
-    assertThat(stream.psyncPosition(true).wantsFullSync()).isTrue();
+    assertThat(stream.psyncPosition().wantsFullSync()).isTrue();
     stream.becomeMaster();
     assertThat(stream.history().validUpTo(MASTER_ID)).isEqualTo(UNKNOWN);
     assertThat(parts.condition.isDiverged()).as("with no log to renew").isFalse();
@@ -64,8 +69,10 @@ class StreamOwnershipTest {
   @Test
   void aReplicaShouldRequestAFullSyncWhenTheOptionToSkipItIsTurnedOff() {
     parts.condition.replaced(Origin.NO_KEYS);
-    assertThat(stream.psyncPosition(true).wantsFullSync()).isFalse();
-    assertThat(stream.psyncPosition(false).wantsFullSync()).isTrue();
+    parts.config.replication.replSyncLess.value(true);
+    assertThat(stream.psyncPosition().wantsFullSync()).isFalse();
+    parts.config.replication.replSyncLess.value(false);
+    assertThat(stream.psyncPosition().wantsFullSync()).isTrue();
     stream.becomeMaster();
     assertThat(stream.history().validUpTo(MASTER_ID)).isEqualTo(UNKNOWN);
     assertThat(parts.condition.lacksKeys()).isFalse();
@@ -75,13 +82,13 @@ class StreamOwnershipTest {
   void writesBeforeReplicaofInTheSameTransactionShouldNotBePropagated() {
     stream.becomeMaster();
     stream.becomeReplica();
-    assertThat(stream.psyncPosition(false).wantsFullSync()).isFalse();
+    assertThat(stream.psyncPosition().wantsFullSync()).isFalse();
     stream.becomeMaster();
     long end = stream.end();
     parts.dataset.effects.command(0, 1).argument("NOTE");
     stream.becomeReplica();
     assertThat(parts.dataset.effects.count()).isZero();
     assertThat(stream.end()).isEqualTo(end);
-    assertThat(stream.psyncPosition(false).wantsFullSync()).isTrue();
+    assertThat(stream.psyncPosition().wantsFullSync()).isTrue();
   }
 }

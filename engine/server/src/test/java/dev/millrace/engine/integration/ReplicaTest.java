@@ -158,6 +158,10 @@ class ReplicaTest {
       replica.follow(master.port());
       Followers.awaitEqual(master, replica);
       RespClient client = master.client();
+      // A replica with a write of its own takes no full sync, which would skip the later failures.
+      replica.client().text("CONFIG", "SET", "replica-read-only", "no");
+      replica.client().text("SET", "own", "v");
+      replica.client().text("CONFIG", "SET", "replica-read-only", "yes");
       client.text("SET", "text", "abc");
       client.text("DEBUG", "REPLICATE", "LPUSH", "text", "a");
       client.text("DEBUG", "REPLICATE", "CLIENT", "KILL");

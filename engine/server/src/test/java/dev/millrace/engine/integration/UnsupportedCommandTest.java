@@ -382,7 +382,6 @@ class UnsupportedCommandTest {
       assertThat(replica.infoNumber("replication", "slave_priority")).isZero();
 
       master.then(ScriptedMaster.fullSync(ID, 5000, emptyRdb));
-      replica.client().call("CLIENT", "KILL", "TYPE", "master");
 
       eventually(() -> replica.infoNumber("replication", "slave_priority") == 100);
       assertThat(master.syncRequests()).containsExactly("PSYNC ? -1", "PSYNC ? -1");

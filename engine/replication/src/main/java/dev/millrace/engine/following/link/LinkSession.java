@@ -36,6 +36,8 @@ final class LinkSession {
   // Set if the master agreed to send an empty dataset in a full sync (repl-sync-less).
   private volatile boolean withoutDataset;
 
+  private volatile boolean isRepairing;
+
   LinkSession(
       MasterLink link,
       Follower follower,
@@ -55,6 +57,10 @@ final class LinkSession {
 
   boolean isWithoutDataset() {
     return withoutDataset;
+  }
+
+  boolean isRepairing() {
+    return isRepairing;
   }
 
   boolean isCompressed() {
@@ -177,13 +183,16 @@ final class LinkSession {
         new DatasetPoint(ReplicationId.random(settings.machine().environment().newRandom()), 0));
   }
 
-  private String sendPsync(MasterConnection conn, Position position) throws IOException {
+  private String sendPsync(MasterConnection conn, Position position)
+      throws IOException, InterruptedException {
     String id = position.id().toString();
     String firstByte = Long.toString(position.offset() + 1);
     if (link.asksForFailover()) {
       return conn.request("PSYNC", id, firstByte, "FAILOVER");
     }
-    return position.wantsFullSync() || link.needsFullSync()
+    boolean isRequired = position.wantsFullSync() || link.needsFullSync();
+    isRepairing = !isRequired && follower.beginsRepair(link, conn);
+    return isRequired || isRepairing
         ? conn.request("PSYNC", "?", "-1")
         : conn.request("PSYNC", id, firstByte);
   }

@@ -206,11 +206,9 @@ public final class MasterConnection implements MasterHandshake.Requests, AutoClo
     return replies.read();
   }
 
-  /**
-   * Sends {@code INFO replication} and returns its fields; empty if the master rejects the command.
-   */
-  Map<String, String> requestInfo() throws IOException {
-    String info = requestText(INFO_BYTES_MAX, "INFO", "replication");
+  /** Returns the fields of a section of INFO; empty if the master rejects the command. */
+  public Map<String, String> requestInfo(String section) throws IOException {
+    String info = requestText(INFO_BYTES_MAX, "INFO", section);
     Map<String, String> fields = new HashMap<>();
     for (String line : info == null ? new String[0] : info.split("\r?\n", -1)) {
       int colon = line.indexOf(':');

@@ -97,7 +97,7 @@ public record MasterHistory(
    * @return null if the master does not report it, or has no usable replication stream yet
    */
   public static @Nullable MasterHistory query(MasterConnection connection) throws IOException {
-    Map<String, String> fields = connection.requestInfo();
+    Map<String, String> fields = connection.requestInfo("replication");
     if (fields.isEmpty()) {
       LOG.info(
           "Cannot read the master's replication IDs from INFO; if this replica has"

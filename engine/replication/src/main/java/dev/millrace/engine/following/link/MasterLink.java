@@ -81,6 +81,12 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
       return false;
     }
 
+    /** Whether to ask for a full sync, although the dataset could continue from its position. */
+    default boolean beginsRepair(MasterLink link, MasterConnection conn)
+        throws IOException, InterruptedException {
+      return false;
+    }
+
     /** Reports whether the target accepted PSYNC … FAILOVER and became the master. */
     void failoverAnswered(MasterLink link, boolean accepted) throws InterruptedException;
 
@@ -295,6 +301,11 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   /** Whether a full sync on this link carries no keys, as requested by repl-sync-less. */
   public boolean isWithoutDataset() {
     return session.isWithoutDataset();
+  }
+
+  /** Whether this connection has asked for a full sync only to repair the dataset. */
+  public boolean isRepairing() {
+    return session.isRepairing();
   }
 
   /** Whether a compressed replication stream is being received. */

@@ -60,7 +60,7 @@ public final class PositionQuery {
     }
     if (position == null) {
       dialect = Dialect.INFO;
-      position = of(master.requestInfo());
+      position = of(master.requestInfo("replication"));
     }
     return position == null ? null : new DataAge.Sample(position, ownOffset, askedNanos);
   }

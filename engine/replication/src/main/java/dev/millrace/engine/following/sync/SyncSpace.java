@@ -26,7 +26,8 @@ public final class SyncSpace {
   /** A base fails while a little less than this is still free. */
   private static final long MARGIN_BYTES = 4 << 20;
 
-  private record Shortage(MasterLink link, long neededBytes, long sinceNanos) {}
+  /** After a {@link SelfRepair}, the link need not wait for space: it can resume the stream. */
+  private record Shortage(MasterLink link, long neededBytes, long sinceNanos, boolean isRepair) {}
 
   private final CurrentAof aof;
   private final BaseRequests requests;
@@ -62,8 +63,13 @@ public final class SyncSpace {
 
   /** Records that a full sync has run out of space, and returns the error to report. */
   IOException ranOut(MasterLink link, IOException cause) {
-    shortage = new Shortage(link, link.rdbBytesRead() + MARGIN_BYTES, aof.environment().nanoTime());
-    if (aofOnDisk() == null) {
+    shortage =
+        new Shortage(
+            link,
+            link.rdbBytesRead() + MARGIN_BYTES,
+            aof.environment().nanoTime(),
+            link.isRepairing());
+    if (aofOnDisk() == null && !link.isRepairing()) {
       saved.deleteOne();
     }
     return new IOException(cause.getMessage() + saved.advice(), cause);
@@ -80,7 +86,8 @@ public final class SyncSpace {
         && last.link == link
         && log != null
         && aof.environment().nanoTime() - last.sinceNanos < RETRY_NANOS
-        && !log.retention().makeRoom(last.neededBytes)) {
+        && !log.retention().makeRoom(last.neededBytes)
+        && !last.isRepair) {
       throw new IOException(
           "not enough disk space for a full sync, which needs at least "
               + last.neededBytes
