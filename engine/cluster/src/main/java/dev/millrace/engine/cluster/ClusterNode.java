@@ -146,8 +146,7 @@ final class ClusterNode implements Membership, AutoCloseable {
         new MigrationCommand(cluster, imports, server.machine().environment().newRandom());
     OpenSlotsFeed openSlots = new OpenSlotsFeed(cluster, server);
     Bus bus = new Bus(server, cluster);
-    BackgroundThread writer =
-        new BackgroundThread(server.machine().environment(), server.executor());
+    BackgroundThread writer = new BackgroundThread(server.jobs(), server.executor());
     components = new Components(server, copies, imports, migration, openSlots, bus, writer);
     StreamRecords records = new StreamRecords(server, copies);
     UnsettledKeys unsettled = new UnsettledKeys(cluster, server, records);

@@ -70,7 +70,7 @@ final class ConsensusNode
     voters = new VoterClient(server, check);
     voterAdmin = new VoterClient(server, check);
     voterWatch = new VoterWatch(voterAdmin, config.consensus.voters.value());
-    files = new BackgroundThread(server.machine().environment(), server.executor());
+    files = new BackgroundThread(server.jobs(), server.executor());
     file = new NodeIdentityFile(config.persistence.logDirectory(), server.machine().environment());
     clients =
         new LeaderClients(

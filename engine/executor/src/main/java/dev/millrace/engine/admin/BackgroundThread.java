@@ -7,7 +7,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -19,19 +18,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BackgroundThread implements OffExecutor, AutoCloseable {
   private static final int TASKS_MAX = 64;
-  private static final long CLOSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
-  private final Environment environment;
+  private final FileJobs jobs;
   private final ExecutorService thread;
   private final Executor callbackExecutor;
 
   /**
    * The thread starts lazily with the first task.
    *
+   * @param jobs counts the tasks, so that a stop waits for them
    * @param callbackExecutor runs completion callbacks on the executor thread
    */
-  public BackgroundThread(Environment environment, Executor callbackExecutor) {
-    this.environment = environment;
+  public BackgroundThread(FileJobs jobs, Executor callbackExecutor) {
+    Environment environment = jobs.environment();
+    this.jobs = jobs;
     this.callbackExecutor = callbackExecutor;
     this.thread =
         environment.newPool(
@@ -40,16 +40,12 @@ public final class BackgroundThread implements OffExecutor, AutoCloseable {
             task -> environment.newThread("background", task));
   }
 
-  /** Creates an instance that uses a real operating system thread, not a simulated one. */
-  public BackgroundThread(Executor callbackExecutor) {
-    this(Environment.SYSTEM, callbackExecutor);
-  }
-
   @Override
   public <T> void run(Callable<T> work, BiConsumer<@Nullable T, @Nullable Exception> callback) {
     try {
-      thread.execute(() -> call(work, callback));
+      thread.execute(jobs.counted(() -> call(work, callback)));
     } catch (RejectedExecutionException full) {
+      jobs.end();
       callbackExecutor.execute(() -> callback.accept(null, full));
     }
   }
@@ -67,16 +63,12 @@ public final class BackgroundThread implements OffExecutor, AutoCloseable {
   }
 
   /**
-   * Rejects new tasks, and waits briefly for the queued ones, because the next server may take over
-   * their files. Not on the executor thread.
+   * Rejects new tasks, and waits for the queued ones while the stop has time, because the next
+   * server may take over their files. Not on the executor thread.
    */
   @Override
   public void close() {
     thread.shutdown();
-    try {
-      boolean _ = environment.awaitTermination(thread, CLOSE_NANOS_MAX);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    boolean _ = jobs.await(thread::isTerminated);
   }
 }

@@ -1,6 +1,7 @@
 package dev.millrace.engine.core;
 
 import dev.millrace.backlog.Environment;
+import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.config.Config;
@@ -14,6 +15,7 @@ import dev.millrace.engine.pipeline.Statistics;
  * entry class receives the whole Core; the other classes get just the components they need.
  *
  * @param loading the state and progress of dataset loading
+ * @param jobs the background work for which a stop waits
  * @param requests the executor's input ring, for request batches and control tasks
  * @param startedMillis the server's start, on the monotonic clock
  */
@@ -27,6 +29,7 @@ public record Core(
     ReplicaCondition condition,
     CommitOffset commit,
     ShutdownProgress shutdown,
+    FileJobs jobs,
     RequestRing requests,
     Statistics statistics,
     long startedMillis) {
@@ -55,6 +58,7 @@ public record Core(
             new DataAge(environment::nanoTime, config.replication.replicaMaxStaleness::value)),
         new CommitOffset(),
         new ShutdownProgress(),
+        new FileJobs(environment),
         new RequestRing(environment, RequestRing.BATCHES),
         statistics,
         dataset.clock.getAsLong());

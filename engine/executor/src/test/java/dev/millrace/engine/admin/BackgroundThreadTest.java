@@ -2,14 +2,15 @@ package dev.millrace.engine.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.concurrent.CompletableFuture;
+import dev.millrace.backlog.Environment;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(30)
 class BackgroundThreadTest {
-  private final BackgroundThread thread = new BackgroundThread(Runnable::run);
+  private final FileJobs jobs = new FileJobs(Environment.SYSTEM);
+  private final BackgroundThread thread = new BackgroundThread(jobs, Runnable::run);
 
   @Test
   void closeShouldWaitForAQueuedTask() {
@@ -27,15 +28,17 @@ class BackgroundThreadTest {
   }
 
   @Test
-  void closeShouldNotWaitForATaskThatHangs() {
-    CompletableFuture<String> disk = new CompletableFuture<>();
-    CompletableFuture<String> reported = new CompletableFuture<>();
-    thread.run(disk::get, (result, _) -> reported.complete(String.valueOf(result)));
+  void aStopShouldWaitForTheTaskOfAThreadThatIsNeverClosed() {
+    AtomicBoolean isWritten = new AtomicBoolean();
+    thread.run(
+        () -> {
+          Thread.sleep(20);
+          return isWritten.getAndSet(true);
+        },
+        (_, _) -> {});
 
-    thread.close();
+    jobs.close();
 
-    assertThat(reported).isNotDone();
-    disk.complete("written");
-    assertThat(reported.join()).isEqualTo("written");
+    assertThat(isWritten).isTrue();
   }
 }

@@ -1,6 +1,5 @@
 package dev.millrace.engine.following;
 
-import dev.millrace.engine.following.sync.SelfRepair;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.admin.info.InfoSection;
@@ -44,6 +43,7 @@ import dev.millrace.engine.following.sync.Rollback;
 import dev.millrace.engine.following.sync.RollbackProgress;
 import dev.millrace.engine.following.sync.RollbackStart;
 import dev.millrace.engine.following.sync.SecondDatasetRoom;
+import dev.millrace.engine.following.sync.SelfRepair;
 import dev.millrace.engine.following.sync.SkipAhead;
 import dev.millrace.engine.following.sync.SkipObstacles;
 import dev.millrace.engine.following.sync.SyncSpace;
@@ -148,21 +148,12 @@ public final class Following implements AutoCloseable {
     ReplicaLinks replication = masterSide.replication();
     executor = new ExecutorCalls(core.requests());
     rollbackProgress = new RollbackProgress(core.environment());
-    ageWatch =
-        new AgeWatch(
-            config,
-            core.condition().age(),
-            storage,
-            replication.replicas(),
-            link,
-            linkSettings,
-            executor,
-            core.clock());
+    ageWatch = newAgeWatch();
     stuckFile = conditionFile(ConditionFile.Kind.STUCK, core, store, executor);
     differsFile = conditionFile(ConditionFile.Kind.DIFFERS, core, store, executor);
     limitFile =
         new ApplyLimitFile(
-            core.environment(), config.persistence.logDirectory(), executor::submit, core.clock());
+            core.jobs(), config.persistence.logDirectory(), executor::submit, core.clock());
     partialBase = newPartialBaseKeeper();
     if (config.persistence.appendonly.value()) {
       // These two files remind a restarted replica that it lacks some of the master's writes. Use
@@ -205,7 +196,9 @@ public final class Following implements AutoCloseable {
             storage.snapshots()::isCongested,
             new CatchUpPace(storage.catchUp(), core.condition().age(), storage.catchUpPressure()));
 
-    ownership = new StreamOwnership(config.replication, storage, replication, core.condition(), dataset, clients);
+    ownership =
+        new StreamOwnership(
+            config.replication, storage, replication, core.condition(), dataset, clients);
     LostMaster lostMaster =
         new LostMaster(clients, dataset.keyspace, store, core.environment()::nanoTime);
     datasets = newSwap(listeners.tracking());
@@ -226,16 +219,38 @@ public final class Following implements AutoCloseable {
             listeners);
     failover = masterSide.newFailover(role);
     obstacles = new ObstacleReport(link, role);
-    historyFetch =
-        new HistoryFetch(
-            config, storage, replication, link, linkSettings, ownership::wouldKeepHistory);
+    historyFetch = newHistoryFetch();
+  }
+
+  private AgeWatch newAgeWatch() {
+    return new AgeWatch(
+        core.config(),
+        core.condition().age(),
+        storage,
+        masterSide.replication().replicas(),
+        link,
+        linkSettings,
+        executor,
+        core.jobs(),
+        core.clock());
+  }
+
+  private HistoryFetch newHistoryFetch() {
+    return new HistoryFetch(
+        core.config(),
+        storage,
+        masterSide.replication(),
+        link,
+        linkSettings,
+        core.jobs(),
+        ownership::wouldKeepHistory);
   }
 
   private PartialBaseKeeper newPartialBaseKeeper() {
     return new PartialBaseKeeper(
         storage.store().log(),
         () -> DiskUse.scratchDirectory(core.config().persistence),
-        new BackgroundThread(core.environment(), executor::submit));
+        new BackgroundThread(core.jobs(), executor::submit));
   }
 
   private KeyspaceSwap newSwap(Tracking tracking) {
@@ -463,7 +478,8 @@ public final class Following implements AutoCloseable {
 
   /**
    * Returns a periodic job that tracks this replica's data age. The job also tells the master
-   * whether this replica could accept writes after a failover, repairs the dataset, and fetches older segments.
+   * whether this replica could accept writes after a failover, repairs the dataset, and fetches
+   * older segments.
    */
   public Periodic statusJob() {
     return nowMillis -> {
@@ -548,7 +564,7 @@ public final class Following implements AutoCloseable {
       ConditionFile.Kind kind, Core core, StreamStore store, ExecutorCalls executor) {
     return new ConditionFile(
         kind,
-        core.environment(),
+        core.jobs(),
         core.config().persistence.logDirectory(),
         store.stream()::offset,
         executor::submit,

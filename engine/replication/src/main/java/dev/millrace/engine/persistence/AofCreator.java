@@ -5,6 +5,7 @@ import dev.millrace.aof.base.BaseDraft;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.persistence.AofLifeCycle.Change;
 import dev.millrace.engine.persistence.AofLifeCycle.Purpose;
 import dev.millrace.engine.pipeline.ExecutorCalls;
@@ -38,6 +39,7 @@ final class AofCreator {
   private final LogLocations places;
   private final Snapshots snapshots;
   private final RdbHeaders headers;
+  private final FileJobs jobs;
   private final Executor executor;
   private Runnable disconnectReaders = () -> {};
 
@@ -53,6 +55,7 @@ final class AofCreator {
       LogLocations places,
       Snapshots snapshots,
       RdbHeaders headers,
+      FileJobs jobs,
       Executor executor) {
     this.environment = aof.environment();
     this.lifeCycle = lifeCycle;
@@ -60,6 +63,7 @@ final class AofCreator {
     this.places = places;
     this.snapshots = snapshots;
     this.headers = headers;
+    this.jobs = jobs;
     this.executor = executor;
   }
 
@@ -105,7 +109,7 @@ final class AofCreator {
           }
           undeleted.decrementAndGet();
         };
-    places.jobs().start("log-start", steps);
+    jobs.start("log-start", steps);
   }
 
   @FunctionalInterface
@@ -126,7 +130,7 @@ final class AofCreator {
 
   /** See {@link LogLocations#retirePrevious}. */
   void retirePrevious() {
-    places.retirePrevious();
+    places.retirePrevious(jobs);
   }
 
   /** Opens the new AOF and starts its journal. Returns an error message, or null on success. */
@@ -187,7 +191,7 @@ final class AofCreator {
 
   private void delete(SegmentedLog former) {
     try {
-      while (former.isPinned() && !places.jobs().isClosed()) {
+      while (former.isPinned() && !jobs.isClosed()) {
         environment.parkNanos(READERS_POLL_NANOS);
       }
       former.close();

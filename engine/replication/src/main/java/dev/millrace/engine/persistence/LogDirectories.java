@@ -1,11 +1,11 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.engine.config.HostNames;
 import dev.millrace.aof.directory.TemporaryNames;
 import dev.millrace.aof.files.DirectoryInUseException;
 import dev.millrace.aof.files.DirectoryLock;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.HostNames;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
@@ -36,20 +36,13 @@ public final class LogDirectories implements AutoCloseable {
   private static final String REPLICAS = "-replicas";
 
   private final Environment environment;
-  private final FileJobs jobs;
   private final Map<Path, DirectoryLock> owned = new HashMap<>();
   private String owner;
   private volatile boolean isShuttingDown;
 
   LogDirectories(Environment environment, Config config) {
     this.environment = environment;
-    jobs = new FileJobs(environment);
     owner = describeOwner(config);
-  }
-
-  /** The jobs that must end before the locks are released. */
-  FileJobs jobs() {
-    return jobs;
   }
 
   private static String describeOwner(Config config) {

@@ -6,6 +6,7 @@ import dev.millrace.aof.core.LogOptions;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.recovery.UnitScanner;
 import java.io.IOException;
@@ -60,10 +61,6 @@ final class LogLocations {
     this.history = history;
   }
 
-  FileJobs jobs() {
-    return directories.jobs();
-  }
-
   /** Captures the starting point for a new AOF. Executor thread. */
   StartPoint at(long offset, LogOptions options) {
     return new StartPoint(config.persistence.logDirectory(), options, offset, history.get());
@@ -82,11 +79,11 @@ final class LogLocations {
   }
 
   /** Called on the executor while the persistent AOF has a base. */
-  void retirePrevious() {
+  void retirePrevious(FileJobs jobs) {
     PreviousLog found = previous;
     if (found != null) {
       previous = null;
-      jobs().start("log-start", () -> retire(found));
+      jobs.start("log-start", () -> retire(found));
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.backlog.Environment;
+import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.keyspace.SnapshotWalk;

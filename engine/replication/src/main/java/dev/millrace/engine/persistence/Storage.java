@@ -122,14 +122,9 @@ public final class Storage implements StorageAtShutdown {
     bases = new Bases(snapshots, lifeCycle::mayBeginBase, position::cut, headers::ofBase);
     aof.reportFailuresTo(
         new JournalWatch(config.persistence, lifeCycle::isNeededByClients, requests::wake, fatal));
+    LogLocations places = new LogLocations(environment, config, directories, position::history);
     creator =
-        new AofCreator(
-            lifeCycle,
-            aof,
-            new LogLocations(environment, config, directories, position::history),
-            snapshots,
-            headers,
-            requests::submit);
+        new AofCreator(lifeCycle, aof, places, snapshots, headers, core.jobs(), requests::submit);
     saveRequests = new SaveRequests(config.persistence, dataset.call, snapshots, saves);
     baseRequests =
         new BaseRequests(
@@ -144,7 +139,7 @@ public final class Storage implements StorageAtShutdown {
     persistence =
         new ServerPersistence(
             dataset.call, dataset.clock, snapshots, saves, saveRequests, baseRequests, bases);
-    checker = new BackgroundThread(environment, requests::submit);
+    checker = new BackgroundThread(core.jobs(), requests::submit);
     abandoned = new AbandonedMark(config.persistence, lifeCycle, checker);
     dumpWatch = new DumpWatch(dumps, lifeCycle, checker);
     repair =
@@ -159,7 +154,7 @@ public final class Storage implements StorageAtShutdown {
     catchUp = new CatchUp(core.condition().age(), environment::nanoTime, bounds.blockBytes());
     rewrites = newRewrites();
     catchUpPressure = new CatchUpPressure(store, snapshots, rewrites);
-    writeTimes = new WriteTimes(environment, store, dataset.clock, requests::submit);
+    writeTimes = new WriteTimes(core.jobs(), store, dataset.clock, requests::submit);
     diskWatch = new DiskWatch(store, pressure);
     handOff = new JournalHandOff(store, this::sharesExecutorsCore);
     ReplyOrder order =
@@ -176,7 +171,7 @@ public final class Storage implements StorageAtShutdown {
         core.dataset().keyspace,
         core.dataset().effects::isSealed,
         core.requests(),
-        directories.jobs(),
+        core.jobs(),
         () -> SnapshotSettings.options(environment, settings, this::snapshotRate));
   }
 
@@ -539,7 +534,6 @@ public final class Storage implements StorageAtShutdown {
     executor.run(saveRequests::close);
     executor.run(snapshots::cancel);
     executor.run(dumpWatch::tick);
-    checker.close();
     compression.close();
     while (executor.call(() -> lifeCycle.state().isChanging())) {
       if (store.log().state().isWaiting()) {
@@ -549,9 +543,12 @@ public final class Storage implements StorageAtShutdown {
       environment.sleep(TimeUnit.MILLISECONDS.toNanos(1));
     }
     executor.run(writeTimes::end);
-    writeTimes.awaitWritten();
     executor.run(lifeCycle::stopJournal);
     store.awaitDrained(executor::submit);
+    core.shutdown().step();
+    // After the AOF, so that a slow disk has had that time too, and a hung file delays no write.
+    writeTimes.awaitWritten();
+    checker.close();
     if (abandoned.isWanted() || (isSavedInstead && failedBeforeStop)) {
       AbandonedMark.trySet(core.config().persistence.logDirectory());
     }
@@ -579,10 +576,10 @@ public final class Storage implements StorageAtShutdown {
         : AofLoss.NONE;
   }
 
-  /** Releases memory and files, and waits for the {@link FileJobs}. The executor has stopped. */
+  /** Releases memory and files, and waits for the {@code FileJobs}. The executor has stopped. */
   public void close() throws IOException {
     store.close();
-    directories.jobs().close();
+    core.jobs().close();
   }
 
   public Environment environment() {

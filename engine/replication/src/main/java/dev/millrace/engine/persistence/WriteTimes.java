@@ -6,6 +6,7 @@ import dev.millrace.aof.files.DiskStep;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.backlog.Environment;
+import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.pipeline.Clock;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.recovery.WriteTimesFile;
@@ -14,7 +15,6 @@ import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -30,9 +30,8 @@ import org.slf4j.LoggerFactory;
 public final class WriteTimes {
   private static final Logger LOG = LoggerFactory.getLogger(WriteTimes.class);
   private static final int TASKS_MAX = 4096;
-  private static final int STOP_SECONDS_MAX = 5;
 
-  private final Environment environment;
+  private final FileJobs jobs;
   private final ReplicationStream stream;
   private final CurrentAof aof;
   private final Consumer<Runnable> executor;
@@ -54,8 +53,9 @@ public final class WriteTimes {
   // Owned by the file thread. Ensures that a failure is logged once, not every second.
   private String lastFailure = "";
 
-  WriteTimes(Environment environment, StreamStore store, Clock clock, Consumer<Runnable> executor) {
-    this.environment = environment;
+  WriteTimes(FileJobs jobs, StreamStore store, Clock clock, Consumer<Runnable> executor) {
+    Environment environment = jobs.environment();
+    this.jobs = jobs;
     this.files =
         environment.newPool(
             1,
@@ -260,8 +260,8 @@ public final class WriteTimes {
   }
 
   /** Waits until all timestamps are written. Call after {@link #end}, and not on the executor. */
-  void awaitWritten() throws InterruptedException {
-    if (!environment.awaitTermination(files, TimeUnit.SECONDS.toNanos(STOP_SECONDS_MAX))) {
+  void awaitWritten() {
+    if (!jobs.await(files::isTerminated)) {
       LOG.warn("The disk is too slow to record the last write times before exiting");
     }
   }

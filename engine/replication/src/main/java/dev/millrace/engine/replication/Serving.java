@@ -105,7 +105,7 @@ public final class Serving implements AutoCloseable {
     lags = new LagWatch(core.environment(), replication, settings);
     replicaList = new ReplicaListCommand(replication, lags);
     minReplicas = new MinReplicas(replication.replicas(), lags::lagMillis, settings);
-    saver = new BackgroundThread(core.environment(), core.requests()::submit);
+    saver = new BackgroundThread(core.jobs(), core.requests()::submit);
     window =
         new OutageWindow(
             replication,

@@ -63,7 +63,7 @@ final class SystemWorld implements World {
     hosts.attach(server.executor());
     programs.attach(server.executor());
     file = path;
-    files = new BackgroundThread(environment, server.executor());
+    files = new BackgroundThread(server.jobs(), server.executor());
   }
 
   private PluginContext server() {

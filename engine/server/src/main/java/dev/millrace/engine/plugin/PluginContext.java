@@ -1,5 +1,6 @@
 package dev.millrace.engine.plugin;
 
+import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigRewriter;
@@ -24,6 +25,7 @@ import java.util.function.Supplier;
  * @param clients this server's clients
  * @param channels the Pub/Sub channels
  * @param executor runs tasks on the executor thread
+ * @param jobs the background work on files for which a stop waits
  * @param toServers the socket layer for connections to other servers
  * @param nodes the socket layers of the cluster bus
  * @param tls the TLS configuration, for sockets that a library opens; available only if TLS is
@@ -45,6 +47,7 @@ public record PluginContext(
     Clients clients,
     PubSub channels,
     Executor executor,
+    FileJobs jobs,
     SocketLayer toServers,
     NodeLayers nodes,
     Supplier<TlsMaterial> tls,

@@ -8,6 +8,7 @@ import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.admin.ClusterCommands;
 import dev.millrace.engine.admin.CommandCommands;
 import dev.millrace.engine.admin.ConfigCommands;
+import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.admin.Lifecycle;
 import dev.millrace.engine.admin.ModuleCommands;
 import dev.millrace.engine.admin.OffExecutor;
@@ -58,7 +59,7 @@ final class CommandGroups {
     this.config = core.config();
     this.access = server.clients().access();
     this.membership = server.plugins().membership();
-    this.files = new BackgroundThread(core.environment(), core.requests()::submit);
+    this.files = new BackgroundThread(core.jobs(), core.requests()::submit);
   }
 
   /**
@@ -159,7 +160,8 @@ final class CommandGroups {
         core.dataset().payload,
         core.dataset().migratingBytes,
         config.persistence.rdbcompression::value,
-        new BackgroundThread(core.environment(), core.requests()::submit),
+        // MIGRATE touches no file, so a stop does not wait for its target.
+        new BackgroundThread(new FileJobs(core.environment()), core.requests()::submit),
         new MigrateConnections(
             server.listeners().machine(),
             server.listeners().tls().layer(config.tls.cluster),

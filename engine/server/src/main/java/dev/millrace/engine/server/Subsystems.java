@@ -96,6 +96,7 @@ record Subsystems(
         core.clients(),
         clients.messaging().pubSub(),
         core.requests()::submit,
+        core.jobs(),
         tls.layer(config.tls.replication),
         new PluginContext.NodeLayers(
             tls.layer(config.tls.cluster), tls.acceptLayer(config.tls.cluster)),

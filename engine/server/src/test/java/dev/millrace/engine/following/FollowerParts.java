@@ -136,10 +136,7 @@ public final class FollowerParts implements AutoCloseable {
               return reread;
             },
             new ApplyLimitFile(
-                Environment.SYSTEM,
-                config.persistence.logDirectory(),
-                requests::submit,
-                () -> nowMillis),
+                core.jobs(), config.persistence.logDirectory(), requests::submit, () -> nowMillis),
             () -> nowMillis,
             millis -> millis);
     position =

@@ -10,9 +10,12 @@ import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.engine.simulation.disk.Device;
 import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.RespClient;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -265,6 +268,19 @@ class HistoryFetchTest {
           .contains("log_covers_replicas");
     }
     assertThat(field(master, "log_covers_replicas")).isEqualTo("1");
+  }
+
+  @Test
+  @Simulated
+  void aStopShouldWaitUntilACancelledFetchHasDeletedItsFiles() {
+    SimulatedServer successor = joining(longOutage("repl-transfer-max-rate 20kb").master);
+    Path times = successor.logDirectory().resolve("ledger/times.older");
+    eventually(() -> Files.exists(times));
+    successor.disk.device().delay(Device.Operation.DELETE, Duration.ofMillis(500));
+
+    successor.stop();
+
+    assertThat(times).doesNotExist();
   }
 
   @Test

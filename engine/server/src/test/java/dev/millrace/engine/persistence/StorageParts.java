@@ -1,6 +1,7 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.backlog.Environment;
+import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.core.Loading;
@@ -28,6 +29,7 @@ final class StorageParts {
     Environment system = Environment.SYSTEM;
     position = new DatasetPosition(system, store.stream, condition);
     position.history(StreamOnDisk.HISTORY);
+    FileJobs jobs = new FileJobs(system);
     LogDirectories directories = new LogDirectories(system, store.config);
     dumps = new ForeignDumps(system, store.config, directories, () -> false);
     headers = new RdbHeaders(dataset.clock, dataset.keyspace, position, dumps, () -> true);
@@ -36,7 +38,7 @@ final class StorageParts {
             dataset.keyspace,
             dataset.effects::isSealed,
             ring,
-            directories.jobs(),
+            jobs,
             () -> SnapshotSettings.options(system, store.config.persistence, () -> 0));
     bases =
         new Bases(snapshots, store.lifeCycle::mayBeginBase, store.stream::roll, headers::ofBase);
@@ -45,7 +47,8 @@ final class StorageParts {
         new BaseRequests(
             store.lifeCycle,
             store.aof,
-            new AofCreator(store.lifeCycle, store.aof, places, snapshots, headers, ring::submit),
+            new AofCreator(
+                store.lifeCycle, store.aof, places, snapshots, headers, jobs, ring::submit),
             bases,
             snapshots,
             new BaseRequests.DatasetState(position, condition, loading),

@@ -64,7 +64,7 @@ public final class MarksPlugin implements Plugin {
     server.clock().keyspaceLag(marks::lagMillis);
     running =
         new Running(
-            server, clock, marks, file, new BackgroundThread(environment, server.executor()));
+            server, clock, marks, file, new BackgroundThread(server.jobs(), server.executor()));
   }
 
   private Running running() {

@@ -2,6 +2,7 @@ package dev.millrace.engine.following.age;
 
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.core.StreamTimes.Mark;
 import dev.millrace.engine.following.state.LineFile;
@@ -44,10 +45,10 @@ final class AgeFile implements AutoCloseable {
   private DataAge.@Nullable Saved saved;
 
   /** Creates the instance without doing any file I/O. */
-  AgeFile(Environment environment, Path logDirectory, Executor owner, LongSupplier clockMillis) {
-    this.environment = environment;
+  AgeFile(FileJobs jobs, Path logDirectory, Executor owner, LongSupplier clockMillis) {
+    this.environment = jobs.environment();
     this.path = logDirectory.resolveSibling(logDirectory.getFileName() + ".age");
-    this.file = new LineFile(environment, path, "how recent its data is", owner, clockMillis);
+    this.file = new LineFile(jobs, path, "how recent its data is", owner, clockMillis);
   }
 
   /**

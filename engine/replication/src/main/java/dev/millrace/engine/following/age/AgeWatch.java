@@ -1,6 +1,7 @@
 package dev.millrace.engine.following.age;
 
 import dev.millrace.backlog.Cooldown;
+import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.CatchUp;
@@ -67,6 +68,7 @@ public final class AgeWatch implements Periodic, AutoCloseable {
       CurrentLink link,
       MasterLinkSettings linkSettings,
       ExecutorCalls calls,
+      FileJobs jobs,
       LongSupplier clockMillis) {
     this.config = config;
     this.age = age;
@@ -77,8 +79,7 @@ public final class AgeWatch implements Periodic, AutoCloseable {
     this.linkSettings = linkSettings;
     this.clockMillis = clockMillis;
     this.executor = calls::submit;
-    this.file =
-        new AgeFile(calls.environment(), config.persistence.logDirectory(), executor, clockMillis);
+    this.file = new AgeFile(jobs, config.persistence.logDirectory(), executor, clockMillis);
   }
 
   /**

@@ -1,6 +1,6 @@
 package dev.millrace.engine.following.delay;
 
-import dev.millrace.backlog.Environment;
+import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.following.state.LineFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -26,10 +26,8 @@ public final class ApplyLimitFile implements AutoCloseable {
   private ApplyLimit limit = ApplyLimit.NONE;
 
   public ApplyLimitFile(
-      Environment environment, Path logDirectory, Executor owner, LongSupplier clockMillis) {
-    file =
-        new LineFile(
-            environment, pathBeside(logDirectory), "MILLRACE APPLY UNTIL", owner, clockMillis);
+      FileJobs jobs, Path logDirectory, Executor owner, LongSupplier clockMillis) {
+    file = new LineFile(jobs, pathBeside(logDirectory), "MILLRACE APPLY UNTIL", owner, clockMillis);
   }
 
   static Path pathBeside(Path logDirectory) {

@@ -1,6 +1,7 @@
 package dev.millrace.engine.following.history;
 
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.following.delay.DelayAtStart;
@@ -23,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs a {@link SegmentFetcher} while the {@link Coverage} shows that segments are missing, and
- * reports on it. Nothing waits for a fetcher: it is cancelled when its link or AOF ends.
+ * reports on it. A fetcher is cancelled when its link or AOF ends, and only a stop waits for it.
  *
  * <p>Owned by: executor thread.
  */
@@ -40,6 +41,7 @@ public final class HistoryFetch implements Periodic {
   private final ReplicaLinks replication;
   private final CurrentLink link;
   private final MasterLinkSettings linkSettings;
+  private final FileJobs jobs;
   private final BooleanSupplier keepsHistory;
 
   /** The states that the server log has reported since there was last nothing to fetch. */
@@ -68,12 +70,14 @@ public final class HistoryFetch implements Periodic {
       ReplicaLinks replication,
       CurrentLink link,
       MasterLinkSettings linkSettings,
+      FileJobs jobs,
       BooleanSupplier keepsHistory) {
     this.config = config;
     this.storage = storage;
     this.replication = replication;
     this.link = link;
     this.linkSettings = linkSettings;
+    this.jobs = jobs;
     this.keepsHistory = keepsHistory;
   }
 
@@ -156,7 +160,7 @@ public final class HistoryFetch implements Periodic {
             log,
             storage.writeTimes());
     fetcher.fetchFrom(coverage.fetchFrom());
-    fetcher.start();
+    fetcher.start(jobs);
   }
 
   @SuppressWarnings("ReferenceEquality") // a LinkEnds object identifies one connection

@@ -11,6 +11,7 @@ import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.aof.transfer.SegmentProtocol;
 import dev.millrace.aof.transfer.ThreadPriority;
 import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.following.link.MasterConnection;
@@ -114,8 +115,9 @@ final class SegmentFetcher {
     this.times = times;
   }
 
-  void start() {
-    ThreadPriority.newLowPriorityThread(log.environment(), "history-fetch", NICE, this::run)
+  void start(FileJobs jobs) {
+    ThreadPriority.newLowPriorityThread(
+            log.environment(), "history-fetch", NICE, jobs.counted(this::run))
         .start();
   }
 

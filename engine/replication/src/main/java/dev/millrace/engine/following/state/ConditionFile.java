@@ -1,6 +1,6 @@
 package dev.millrace.engine.following.state;
 
-import dev.millrace.backlog.Environment;
+import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.core.ReplicaCondition;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -54,7 +54,7 @@ public final class ConditionFile implements ReplicaCondition.ReasonStore, AutoCl
   /** Reads the file, on the thread that starts the server. */
   public ConditionFile(
       Kind kind,
-      Environment environment,
+      FileJobs jobs,
       Path logDirectory,
       LongSupplier streamOffset,
       Executor owner,
@@ -64,7 +64,7 @@ public final class ConditionFile implements ReplicaCondition.ReasonStore, AutoCl
             logDirectory.getFileName() + "." + kind.name().toLowerCase(Locale.ROOT));
     this.kind = kind;
     this.file =
-        new LineFile(environment, path, "whether this replica may be promoted", owner, clockMillis);
+        new LineFile(jobs, path, "whether this replica may be promoted", owner, clockMillis);
     this.streamOffset = streamOffset;
     try {
       if (Files.exists(path)) {

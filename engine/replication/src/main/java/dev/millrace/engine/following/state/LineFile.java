@@ -1,8 +1,8 @@
 package dev.millrace.engine.following.state;
 
 import dev.millrace.aof.files.FileErrors;
-import dev.millrace.backlog.Environment;
 import dev.millrace.engine.admin.BackgroundThread;
+import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.statefile.StateFile;
 import dev.millrace.engine.statefile.StateFileWriter;
 import java.io.IOException;
@@ -35,14 +35,10 @@ public final class LineFile implements AutoCloseable {
    * @param subject describes the stored state, for the error logged if a write fails
    */
   public LineFile(
-      Environment environment,
-      Path path,
-      String subject,
-      Executor owner,
-      LongSupplier clockMillis) {
+      FileJobs jobs, Path path, String subject, Executor owner, LongSupplier clockMillis) {
     this.file = new StateFile(path);
     this.subject = subject;
-    this.thread = new BackgroundThread(environment, owner);
+    this.thread = new BackgroundThread(jobs, owner);
     this.writer = new StateFileWriter(this::write, clockMillis, this::report);
   }
 

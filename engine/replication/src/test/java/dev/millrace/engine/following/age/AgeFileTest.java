@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.core.StreamTimes.Mark;
 import java.io.IOException;
@@ -24,7 +25,8 @@ class AgeFileTest {
   @TempDir Path directory;
 
   private AgeFile open() {
-    return new AgeFile(Environment.SYSTEM, directory.resolve("aof"), _ -> {}, () -> 0);
+    return new AgeFile(
+        new FileJobs(Environment.SYSTEM), directory.resolve("aof"), _ -> {}, () -> 0);
   }
 
   private DataAge.@Nullable Saved read() {

@@ -6,6 +6,7 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.engine.acl.AccessControl;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.admin.ConfigCommands;
+import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.admin.clients.ConnectionCommands;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
@@ -56,7 +57,7 @@ class SlowlogTest {
             new ConfigCommands(
                 config,
                 clients,
-                new BackgroundThread(Environment.SYSTEM, Runnable::run),
+                new BackgroundThread(new FileJobs(Environment.SYSTEM), Runnable::run),
                 List::of,
                 List.of(),
                 () -> false));

@@ -44,7 +44,9 @@ class FullSyncTest extends SwitchFixture {
             switching,
             new LostMaster(parts.clients, parts.dataset.keyspace, parts.store, () -> 0),
             new PartialBaseKeeper(
-                parts.store.log(), () -> directory, new BackgroundThread(executor::submit)));
+                parts.store.log(),
+                () -> directory,
+                new BackgroundThread(parts.core.jobs(), executor::submit)));
   }
 
   /** Receives an empty RDB on a separate thread, as the master link does. */
