@@ -7,6 +7,7 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.config.ServerSettings;
 import dev.millrace.engine.config.ServerSettings.AclPubsubDefault;
+import dev.millrace.engine.config.TextDirective;
 import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.pipeline.AccessCheck;
@@ -66,6 +67,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
 
   private final AclUser defaultUser;
   private final boolean usesAclFile;
+  private final TextDirective requirepass;
   private Runnable authListener = () -> {};
 
   /**
@@ -96,18 +98,17 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     this.clockMillis = clockMillis;
     this.describe = describe;
     this.usesAclFile = settings.aclfile.isSet();
+    this.requirepass = settings.requirepass;
     this.defaultUser = new AclUser(DEFAULT, false);
     users.put(DEFAULT, defaultUser);
-    defaultUser.copyFrom(unlimited());
-    if (settings.requirepass.isSet()) {
-      defaultPassword(settings.requirepass.bytes());
-    }
+    defaultUser.copyFrom(undeclaredDefault());
   }
 
-  private AclUser unlimited() {
+  /** The user {@code default} if no file defines it: all permissions, and {@code requirepass}. */
+  private AclUser undeclaredDefault() {
     AclUser user = new AclUser(DEFAULT, true);
     user.enabled = true;
-    user.noPassword = true;
+    setPassword(user, requirepass.bytes());
     user.sanitizing = rules.sanitizingOfNewUsers();
     user.root.allKeys = true;
     user.root.commands.setAll(true, commands.all());
@@ -141,13 +142,17 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
   }
 
   /** Applies {@code requirepass}, which replaces all passwords of the user {@code default}. */
-  public void defaultPassword(byte[] password) {
-    defaultUser.passwords.clear();
-    defaultUser.noPassword = password.length == 0;
-    if (password.length > 0) {
-      defaultUser.passwords.add(Passwords.hash(password));
-    }
+  public void applyRequirepass() {
+    setPassword(defaultUser, requirepass.bytes());
     authListener.run();
+  }
+
+  private static void setPassword(AclUser user, byte[] password) {
+    user.passwords.clear();
+    user.noPassword = password.length == 0;
+    if (password.length > 0) {
+      user.passwords.add(Passwords.hash(password));
+    }
   }
 
   /** Handles AUTH without a user name. */
@@ -477,7 +482,8 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
 
   /**
    * Atomically replaces all users with those of the ACL file. If the file does not define the user
-   * {@code default}, that user gets all permissions.
+   * {@code default}, that user gets all permissions and, unlike in Redis, keeps {@code
+   * requirepass}.
    *
    * @param file the file name, for error messages
    * @param caller the client that sent ACL LOAD, or null at startup; if the new rules disconnect
@@ -487,7 +493,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     try {
       Map<String, AclUser> loaded =
           new UserLines(rules, commands.version()).parseFile(content, file);
-      loaded.putIfAbsent(DEFAULT, unlimited());
+      loaded.putIfAbsent(DEFAULT, undeclaredDefault());
       replaceUsers(loaded, caller);
     } finally {
       freeUnusedPatterns();

@@ -47,8 +47,7 @@ final class ClientServices implements AutoCloseable {
             client ->
                 ClientDescription.line(
                     client, dataset.clock.getAsLong(), core.commands().version()));
-    config.server.requirepass.onChange(
-        () -> access.defaultPassword(config.server.requirepass.bytes()));
+    config.server.requirepass.onChange(access::applyRequirepass);
   }
 
   Messaging messaging() {

@@ -154,6 +154,55 @@ class AclFileTest {
   }
 
   @Test
+  void requirepassShouldApplyToADefaultUserThatTheFileLeavesOut() throws Exception {
+    String file = aclFile("user ann on >pw ~* +@all\n").toString();
+    try (InProcessServer server =
+        InProcessServer.start("--aclfile", file, "--requirepass", "one")) {
+      assertDemands(server, "one");
+      RespClient admin = server.connect();
+      admin.text("AUTH", "one");
+      assertThat(admin.text("ACL", "LOAD")).isEqualTo("OK");
+      assertDemands(server, "one");
+
+      admin.text("CONFIG", "SET", "requirepass", "two");
+      admin.text("ACL", "LOAD");
+      assertDemands(server, "two");
+
+      admin.text("ACL", "SAVE");
+      server.stop();
+      server.restart();
+      assertDemands(server, "two");
+    }
+  }
+
+  @Test
+  void aDefaultUserOfTheFileShouldOverrideRequirepassUntilItIsRemoved() throws Exception {
+    String file = aclFile("user default on >filed ~* +@all\n").toString();
+    try (InProcessServer server =
+        InProcessServer.start("--aclfile", file, "--requirepass", "one")) {
+      assertDemands(server, "filed");
+      RespClient admin = server.connect();
+      admin.text("AUTH", "filed");
+      aclFile("");
+      admin.text("ACL", "LOAD");
+      assertDemands(server, "one");
+
+      admin.text("CONFIG", "SET", "requirepass", "");
+      admin.text("ACL", "LOAD");
+      assertThat(server.connect().text("PING")).isEqualTo("PONG");
+    }
+  }
+
+  private static void assertDemands(InProcessServer server, String password) {
+    RespClient client = server.connect();
+    assertThat(client.wire("FLUSHALL")).startsWith("-NOAUTH");
+    for (String other : List.of("one", "two", "filed")) {
+      assertThat(client.wire("AUTH", other)).startsWith(other.equals(password) ? "+OK" : "-WRONG");
+    }
+    assertThat(client.text("FLUSHALL")).isEqualTo("OK");
+  }
+
+  @Test
   void shouldNotStartWithInvalidOrConflictingUserDefinitions() throws Exception {
     Path file = aclFile("user ann on +nosuch\n");
     assertThatThrownBy(() ->

@@ -112,8 +112,7 @@ final class AdminFixture implements AutoCloseable {
             messaging.pubSub(),
             runner::nowMillis,
             client -> "");
-    config.server.requirepass.onChange(
-        () -> access.defaultPassword(config.server.requirepass.bytes()));
+    config.server.requirepass.onChange(access::applyRequirepass);
     Statistics statistics = new Statistics();
     Keyspace keyspace = runner.keyspace();
     StatsInfo stats =
