@@ -2,6 +2,7 @@ package dev.millrace.aof.files;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -10,10 +11,12 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +26,7 @@ public final class FileSegmentStore implements SegmentStore {
 
   private final Path directory;
   private final boolean mayCreate;
+  private final FileAttribute<?>[] ofNewFiles;
   private final Map<String, Path> held = new ConcurrentHashMap<>();
 
   /** True until the directory's parent has been fsynced. Guarded by this. */
@@ -37,9 +41,11 @@ public final class FileSegmentStore implements SegmentStore {
     this(directory, true);
   }
 
-  private FileSegmentStore(Path directory, boolean mayCreate) throws IOException {
+  private FileSegmentStore(Path directory, boolean mayCreate, FileAttribute<?>... ofNewFiles)
+      throws IOException {
     this.directory = directory;
     this.mayCreate = mayCreate;
+    this.ofNewFiles = ofNewFiles;
     Path parent = directory.toAbsolutePath().getParent();
     if (parent != null && !Files.isDirectory(parent)) {
       throw new NoSuchFileException(directory.toString());
@@ -66,7 +72,7 @@ public final class FileSegmentStore implements SegmentStore {
     }
     parentNeedsFsync = true;
     try {
-      Files.createDirectories(directory);
+      PrivateFiles.createDirectory(directory);
     } catch (IOException e) {
       throw FileSegmentFile.translate(e, directory);
     }
@@ -75,6 +81,11 @@ public final class FileSegmentStore implements SegmentStore {
   /** Opens an existing directory and never creates it. For the command-line tools. */
   public static FileSegmentStore existing(Path directory) throws IOException {
     return new FileSegmentStore(directory, false);
+  }
+
+  /** Like {@link #existing}, for a directory that others may read. They cannot read new files. */
+  public static FileSegmentStore withPrivateFiles(Path directory) throws IOException {
+    return new FileSegmentStore(directory, false, PrivateFiles.FILE_MODE);
   }
 
   @Override
@@ -110,9 +121,13 @@ public final class FileSegmentStore implements SegmentStore {
   public SegmentFile create(String name) throws IOException {
     requireDirectory();
     Path path = directory.resolve(name);
-    FileSegmentFile.openChannel(
-            path, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE)
-        .close();
+    Set<OpenOption> options =
+        Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE);
+    try {
+      FileChannel.open(path, options, ofNewFiles).close();
+    } catch (IOException e) {
+      throw FileSegmentFile.translate(e, path);
+    }
     return open(name);
   }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.millrace.aof.directory.TemporaryNames;
 import dev.millrace.aof.files.FileSegmentStore;
+import dev.millrace.aof.files.PrivateFiles;
 import dev.millrace.aof.ledger.LedgerRecord;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -43,7 +44,7 @@ public record DirectoryLocation(Path path) implements Location {
 
   /** Replaces a small file atomically and durably. */
   public void write(String name, byte[] content) throws IOException {
-    Path temporary = Files.createDirectories(path).resolve(UNFINISHED + name);
+    Path temporary = PrivateFiles.createDirectory(path).resolve(UNFINISHED + name);
     Files.write(
         temporary,
         content,

@@ -1,5 +1,6 @@
 package dev.millrace.tools.bucket;
 
+import dev.millrace.aof.files.PrivateFiles;
 import dev.millrace.aof.zstd.ByteSource;
 import dev.millrace.tools.store.LocalFiles;
 import java.io.Closeable;
@@ -168,10 +169,10 @@ public final class Downloads implements Closeable {
   private Path pathOf(String name) throws IOException {
     Path parent = directory;
     if (parent == null) {
-      parent = Files.createDirectories(root);
-      if (mode != Mode.RESUMABLE) {
-        parent = Files.createTempDirectory(root, "millrace-download-");
-      }
+      parent =
+          mode == Mode.RESUMABLE
+              ? PrivateFiles.createDirectory(root)
+              : Files.createTempDirectory(Files.createDirectories(root), "millrace-download-");
       directory = parent;
       if (mode == Mode.ALL) {
         Runtime.getRuntime().addShutdownHook(atExit);

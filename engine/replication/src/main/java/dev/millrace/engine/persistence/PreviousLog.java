@@ -2,6 +2,7 @@ package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.directory.LogFiles;
 import dev.millrace.aof.files.FileSegmentStore;
+import dev.millrace.aof.files.PrivateFiles;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.backlog.Environment;
 import java.io.IOException;
@@ -186,7 +187,7 @@ public final class PreviousLog {
   /** Renames the AOF to a path on the {@link #shelf}. */
   public void moveOut(Path target) throws IOException {
     if (isFixed) {
-      Files.createDirectory(moving);
+      Files.createDirectory(moving, PrivateFiles.DIRECTORY_MODE);
       moveEntries(directory, moving);
       Files.move(moving, target);
       FileSegmentStore.syncDirectory(directory);

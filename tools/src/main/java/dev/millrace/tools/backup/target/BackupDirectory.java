@@ -5,6 +5,7 @@ import dev.millrace.aof.files.BackupMark;
 import dev.millrace.aof.files.DirectoryLock;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.FileSegmentStore;
+import dev.millrace.aof.files.PrivateFiles;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationId;
@@ -61,7 +62,7 @@ public final class BackupDirectory implements BackupTarget, Pruning.Subject {
 
   @Override
   public void acquire() throws IOException {
-    Files.createDirectories(data);
+    PrivateFiles.createDirectory(data);
     lock = lock(current());
     partial.restore();
     correctManifest();

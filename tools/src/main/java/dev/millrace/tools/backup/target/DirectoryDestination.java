@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.millrace.aof.files.BackupMark;
 import dev.millrace.aof.files.DirectoryLock;
+import dev.millrace.aof.files.PrivateFiles;
 import dev.millrace.tools.aof.BackupOwner;
 import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.DirectoryLocation;
@@ -54,7 +55,7 @@ public final class DirectoryDestination implements Destination {
 
   @Override
   public void acquire(Admission admission) throws IOException {
-    Files.createDirectories(path);
+    PrivateFiles.createDirectory(path);
     var _ = admission.decide();
     // A server or version 0.2.0 of the backup tool may be using these files. Both lock only the AOF
     // directory, so test that lock before taking our own.

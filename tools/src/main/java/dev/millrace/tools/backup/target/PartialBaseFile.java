@@ -44,7 +44,7 @@ final class PartialBaseFile implements Closeable {
   void receive(NewBase.Dataset dataset, BasePart start, Path target) throws IOException {
     if (!start.isResumed()) {
       drop();
-      partial = PartialBase.createIn(FileSegmentStore.existing(directory), start.base());
+      partial = PartialBase.createIn(FileSegmentStore.withPrivateFiles(directory), start.base());
     }
     PartialBase file = partial;
     if (file == null || !start.equals(heldPart())) {
