@@ -74,6 +74,11 @@ class EngineArchitectureTest {
           .dependOnClassesThat()
           .resideInAPackage(E + "snapshot..");
 
+  /** Oracle's JDK refuses the ciphers of a provider whose jar is not signed, as ours is not. */
+  @ArchTest
+  static final ArchRule nothingUsesTheJceProviderOfBouncyCastle =
+      noClasses().should().dependOnClassesThat().resideInAPackage("org.bouncycastle.jce.provider");
+
   @ArchTest
   static final ArchRule protocolDoesNotDependOnNetwork =
       noClasses()

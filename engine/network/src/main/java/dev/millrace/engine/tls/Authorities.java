@@ -1,8 +1,6 @@
 package dev.millrace.engine.tls;
 
-import java.io.IOException;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -14,34 +12,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
-import javax.net.ssl.TrustManagerFactory;
-import javax.net.ssl.X509ExtendedTrustManager;
-import org.jspecify.annotations.Nullable;
+import org.bouncycastle.asn1.ASN1OctetString;
+import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
+import org.bouncycastle.asn1.x509.Extension;
 
 /**
- * The trusted certificate authorities (CAs). Java trusts every listed certificate, whatever its
- * dates and its issuer. To match OpenSSL, Java's trust manager is given only the currently valid
- * roots, and a peer's chain is completed with the other listed CAs.
+ * The trusted certificate authorities (CAs). Finds the path from a peer's certificate to a root as
+ * OpenSSL does, and leaves all checks of that path to {@link ChainRules}.
  *
  * <p>Threads: any.
  */
 final class Authorities {
-  /** A call to one of the trust manager's check methods, such as {@code checkClientTrusted}. */
-  @FunctionalInterface
-  interface Check {
-    void run(X509ExtendedTrustManager verifier, X509Certificate[] chain)
-        throws CertificateException;
-  }
-
-  /** A cached trust manager, usable until the set of valid roots changes. */
-  private record CachedVerifier(List<X509Certificate> valid, X509ExtendedTrustManager verifier) {}
-
   private static final int PATH_LENGTH_MAX = 12;
 
   private final Map<X509Certificate, TrustSettings> all = new LinkedHashMap<>();
   private final SecurityLevel level;
   private final InstantSource clock;
-  private volatile @Nullable CachedVerifier cached;
 
   Authorities(List<CertificateFiles.Entry> listed, SecurityLevel level, InstantSource clock) {
     this.level = level;
@@ -71,10 +57,37 @@ final class Authorities {
     }
     try {
       certificate.verify(issuer.getPublicKey());
-      return true;
+      return isNamedBy(issuer, certificate);
     } catch (GeneralSecurityException anotherKey) {
       return false;
     }
+  }
+
+  /** Whether the authority key identifier of {@code certificate} allows this issuer. */
+  private static boolean isNamedBy(X509Certificate issuer, X509Certificate certificate)
+      throws CertificateException {
+    Optional<AuthorityKeyIdentifier> named =
+        Extensions.read(
+            certificate, Extension.authorityKeyIdentifier, AuthorityKeyIdentifier::getInstance);
+    Optional<ASN1OctetString> key =
+        Extensions.read(issuer, Extension.subjectKeyIdentifier, ASN1OctetString::getInstance);
+    return named
+            .map(AuthorityKeyIdentifier::getAuthorityCertSerialNumber)
+            .map(issuer.getSerialNumber()::equals)
+            .orElse(true)
+        && named
+            .map(AuthorityKeyIdentifier::getKeyIdentifierObject)
+            .flatMap(wanted -> key.map(wanted::equals))
+            .orElse(true);
+  }
+
+  /** Like OpenSSL, this goes by the names and the type of key, and verifies no signature. */
+  private static boolean isSelfSigned(X509Certificate certificate) throws CertificateException {
+    // RS, EC or Ed, as in SHA256withRSA, RSASSA-PSS, SHA256withECDSA and Ed25519.
+    String keyType = certificate.getPublicKey().getAlgorithm().substring(0, 2);
+    return isSelfIssued(certificate)
+        && isNamedBy(certificate, certificate)
+        && certificate.getSigAlgName().contains(keyType);
   }
 
   /** Builds the chain from {@code leaf} up to the root, using the currently valid CAs. */
@@ -95,91 +108,58 @@ final class Authorities {
   }
 
   /** Verifies a peer's chain. */
-  void verify(X509Certificate[] chain, Purpose purpose, Check check) throws CertificateException {
+  void verify(X509Certificate[] chain, Purpose purpose) throws CertificateException {
     Instant now = clock.instant();
-    // Check the validity dates of the peer's certificate here. Java skips that check if the
-    // certificate has the same name and key as a trusted one.
-    Optional<String> ownFault = Validity.fault(chain[0], now);
-    if (ownFault.isPresent()) {
-      throw new CertificateException(ownFault.get());
-    }
-    List<X509Certificate> path = pathToRoot(List.of(chain), purpose, now);
-    for (X509Certificate each : path) {
-      TrustSettings trust = all.getOrDefault(each, TrustSettings.NONE);
-      if (trust.rejects(purpose)) {
-        throw new CertificateException(
-            "the trust settings of the certificate '%s' exclude this use"
-                .formatted(each.getSubjectX500Principal()));
-      }
-      if (!trust.trusts(purpose)) {
-        purpose.require(each);
-      }
-    }
-    level.require(path);
-    RootConstraints.require(path);
-    check.run(verifierAt(purpose, now), path.toArray(X509Certificate[]::new));
+    new ChainRules(pathToRoot(List.of(chain), purpose, now), purpose, now)
+        .require(level, this::trustOf);
   }
 
-  private boolean isRoot(X509Certificate certificate, Purpose purpose) {
-    TrustSettings trust = all.get(certificate);
-    return trust != null && (isSelfIssued(certificate) || trust.trusts(purpose));
+  private TrustSettings trustOf(X509Certificate certificate) {
+    return all.getOrDefault(certificate, TrustSettings.NONE);
   }
 
-  /** Follows the issuers from a peer's certificate. Listed ones come before those it has sent. */
+  /**
+   * Follows the issuers from a peer's certificate. Listed ones come before those it has sent, and
+   * only listed ones follow a listed one.
+   */
   private List<X509Certificate> pathToRoot(List<X509Certificate> sent, Purpose purpose, Instant now)
       throws CertificateException {
     List<X509Certificate> path = new ArrayList<>(List.of(sent.getFirst()));
-    while (!isRoot(path.getLast(), purpose)) {
+    while (!isSelfSigned(path.getLast())) {
       X509Certificate last = path.getLast();
-      List<X509Certificate> issuers =
-          Stream.concat(all.keySet().stream(), sent.stream())
-              .filter(issuer -> !path.contains(issuer) && hasSigned(issuer, last))
-              .sorted(
-                  Comparator.comparing((X509Certificate issuer) -> !Validity.isValid(issuer, now))
-                      .thenComparing(issuer -> !isRoot(issuer, purpose)))
-              .toList();
-      if (issuers.isEmpty() || path.size() == PATH_LENGTH_MAX) {
-        throw new CertificateException(
-            "the certificate '%s' does not lead to a trusted root CA. To trust it, add the root above '%s' to the CA file"
-                .formatted(
-                    sent.getFirst().getSubjectX500Principal(), last.getSubjectX500Principal()));
+      boolean isListedCa = path.size() > 1 && all.containsKey(last);
+      Optional<X509Certificate> issuer =
+          Stream.concat(all.keySet().stream(), isListedCa ? Stream.empty() : sent.stream())
+              .filter(each -> !path.contains(each) && hasSigned(each, last))
+              .min(
+                  Comparator.comparing((X509Certificate each) -> !Validity.isValid(each, now))
+                      .thenComparing(each -> !endsPath(each, purpose)));
+      if (issuer.isEmpty() || path.size() == PATH_LENGTH_MAX) {
+        throw untrusted(path, "add the root above '%s' to the CA file");
       }
-      Optional<String> fault = Validity.fault(issuers.getFirst(), now);
-      if (fault.isPresent()) {
-        throw new CertificateException(fault.get());
+      path.add(issuer.get());
+      if (trustOf(issuer.get()).trusts(purpose)) {
+        return path;
       }
-      path.add(issuers.getFirst());
+    }
+    if (!all.containsKey(path.getLast())) {
+      throw untrusted(
+          path,
+          "add '%s' to the CA file if it is self-signed, or else give it another subject than its"
+              + " issuer has");
     }
     return path;
   }
 
-  private X509ExtendedTrustManager verifierAt(Purpose purpose, Instant now)
-      throws CertificateException {
-    List<X509Certificate> valid =
-        all.keySet().stream()
-            .filter(each -> isRoot(each, purpose) && Validity.isValid(each, now))
-            .toList();
-    CachedVerifier current = cached;
-    if (current == null || !current.valid().equals(valid)) {
-      current = new CachedVerifier(valid, verifierOf(valid));
-      cached = current;
-    }
-    return current.verifier();
+  private boolean endsPath(X509Certificate issuer, Purpose purpose) {
+    return all.containsKey(issuer) && (isSelfIssued(issuer) || trustOf(issuer).trusts(purpose));
   }
 
-  private static X509ExtendedTrustManager verifierOf(List<X509Certificate> trusted)
-      throws CertificateException {
-    try {
-      KeyStore store = KeyStore.getInstance("PKCS12");
-      store.load(null, null);
-      for (int i = 0; i < trusted.size(); i++) {
-        store.setCertificateEntry(Integer.toString(i), trusted.get(i));
-      }
-      TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
-      factory.init(store);
-      return (X509ExtendedTrustManager) factory.getTrustManagers()[0];
-    } catch (GeneralSecurityException | IOException e) {
-      throw new CertificateException("cannot load the CA certificates", e);
-    }
+  private static CertificateException untrusted(List<X509Certificate> path, String remedy) {
+    return new CertificateException(
+        "the certificate '%s' does not lead to a trusted root CA. To trust it, %s"
+            .formatted(
+                path.getFirst().getSubjectX500Principal(),
+                remedy.formatted(path.getLast().getSubjectX500Principal())));
   }
 }

@@ -5,17 +5,14 @@ import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.X509Certificate;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
-import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,9 +37,7 @@ public final class ClientTls {
     try {
       Authorities trusted =
           new Authorities(
-              authorities == null
-                  ? CertificateFiles.unmarked(systemCas())
-                  : CertificateFiles.entries(authorities),
+              authorities == null ? List.of() : usable(authorities),
               SecurityLevel.LOWEST,
               InstantSource.system());
       KeyManager[] identities = {};
@@ -51,16 +46,21 @@ public final class ClientTls {
         identities = new KeyManager[] {new IdentityPresenter(() -> own)};
       }
       context = SSLContext.getInstance("TLS");
-      context.init(identities, new TrustManager[] {new PeerVerifier(() -> trusted)}, null);
+      // Java's own trust manager knows which public CAs have been distrusted.
+      TrustManager[] verifiers = {new PeerVerifier(() -> trusted)};
+      context.init(identities, publicAuthorities ? null : verifiers, null);
     } catch (ConfigException | GeneralSecurityException e) {
       throw new IOException("cannot set up TLS: " + e.getMessage(), e);
     }
   }
 
-  private static List<X509Certificate> systemCas() throws GeneralSecurityException {
-    TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
-    factory.init((KeyStore) null);
-    return List.of(((X509TrustManager) factory.getTrustManagers()[0]).getAcceptedIssuers());
+  private static List<CertificateFiles.Entry> usable(Path file) throws ConfigException {
+    List<String> skipped = new ArrayList<>();
+    List<CertificateFiles.Entry> usable = CertificateFiles.authorities(file, skipped::add);
+    if (usable.isEmpty()) {
+      throw new ConfigException(skipped.getFirst());
+    }
+    return usable;
   }
 
   /**

@@ -27,6 +27,6 @@ final class DhParameters {
         }
       }
     }
-    throw new ConfigException(file + " contains no DH parameters in PEM format");
+    throw PemFile.lacks(file, "DH parameters");
   }
 }

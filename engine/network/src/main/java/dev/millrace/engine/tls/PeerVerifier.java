@@ -1,11 +1,15 @@
 package dev.millrace.engine.tls;
 
+import java.io.IOException;
 import java.net.Socket;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /** Lets a TLS engine verify its peers against {@link Authorities}. Any thread. */
@@ -35,48 +39,56 @@ final class PeerVerifier extends X509ExtendedTrustManager {
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
-    authorities
-        .get()
-        .verify(chain, Purpose.CLIENT, (java, path) -> java.checkClientTrusted(path, type));
+    authorities.get().verify(chain, Purpose.CLIENT);
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
       throws CertificateException {
-    authorities
-        .get()
-        .verify(chain, Purpose.CLIENT, (java, path) -> java.checkClientTrusted(path, type, socket));
+    checkClientTrusted(chain, type);
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
       throws CertificateException {
-    authorities
-        .get()
-        .verify(chain, Purpose.CLIENT, (java, path) -> java.checkClientTrusted(path, type, engine));
+    checkClientTrusted(chain, type);
     admitted.accept(chain[0]);
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-    authorities
-        .get()
-        .verify(chain, Purpose.SERVER, (java, path) -> java.checkServerTrusted(path, type));
+    authorities.get().verify(chain, Purpose.SERVER);
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
       throws CertificateException {
-    authorities
-        .get()
-        .verify(chain, Purpose.SERVER, (java, path) -> java.checkServerTrusted(path, type, socket));
+    checkServerTrusted(chain, type);
+    hostNameChecker(chain[0]).checkServerTrusted(chain, type, socket);
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
       throws CertificateException {
-    authorities
-        .get()
-        .verify(chain, Purpose.SERVER, (java, path) -> java.checkServerTrusted(path, type, engine));
+    checkServerTrusted(chain, type);
+    hostNameChecker(chain[0]).checkServerTrusted(chain, type, engine);
+  }
+
+  /**
+   * Java's trust manager for one verified certificate. All that is left for it to check is the host
+   * name, if the connection asks for that, as those between voters do.
+   */
+  private static X509ExtendedTrustManager hostNameChecker(X509Certificate verified)
+      throws CertificateException {
+    try {
+      KeyStore store = KeyStore.getInstance("PKCS12");
+      store.load(null, null);
+      store.setCertificateEntry("peer", verified);
+      TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
+      factory.init(store);
+      return (X509ExtendedTrustManager) factory.getTrustManagers()[0];
+    } catch (GeneralSecurityException | IOException e) {
+      throw new CertificateException("cannot check the peer's host name", e);
+    }
   }
 }

@@ -18,8 +18,10 @@ import org.bouncycastle.util.io.pem.PemReader;
 /** Reads the blocks of a PEM file. Text outside the blocks is ignored. */
 final class PemFile {
   private static final long FILE_BYTES_MAX = 16 << 20;
-  private static final Pattern FILE_BOUNDARY =
-      Pattern.compile("\\xef\\xbb\\xbf|\\xff\\xfe|\\xfe\\xff|(?<=-----)(?=-----BEGIN )");
+  private static final Pattern ENCODING =
+      Pattern.compile("\\x00|\\xef\\xbb\\xbf|\\xff\\xfe|\\xfe\\xff");
+  private static final Pattern JOINT = Pattern.compile("(?m)^-----END [^-]+-----(?=-----BEGIN )");
+  private static final Pattern BEGIN = Pattern.compile("-----BEGIN [^-]+-----\\s*");
 
   private PemFile() {}
 
@@ -45,15 +47,25 @@ final class PemFile {
     return blocks;
   }
 
+  static ConfigException lacks(Path file, String what) {
+    return new ConfigException(
+        "%s contains no %s in PEM format, with a BEGIN line that is not indented"
+            .formatted(file, what));
+  }
+
   /**
    * A bundle is made by concatenating files, each of which may have a byte-order mark, be in
-   * UTF-16, be indented, or lack a final newline.
+   * UTF-16, or lack a final newline.
+   *
+   * <p>As in OpenSSL, a BEGIN line that is indented or altered begins no block. Such lines are
+   * removed, because the reader would stop at an altered one.
    */
   private static String separated(String bundle) {
-    return FILE_BOUNDARY
-        .matcher(bundle.replace("\0", ""))
-        .replaceAll("\n")
+    return JOINT
+        .matcher(ENCODING.matcher(bundle).replaceAll(""))
+        .replaceAll("$0\n")
         .lines()
+        .filter(line -> !line.contains("-----BEGIN") || BEGIN.matcher(line).matches())
         .map(String::strip)
         .collect(Collectors.joining("\n"));
   }

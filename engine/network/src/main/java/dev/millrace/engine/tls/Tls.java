@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -30,6 +31,8 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A snapshot of the TLS configuration: the settings, certificates and keys. A reload creates a new
@@ -38,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: any.
  */
 public final class Tls implements SocketLayer, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Tls.class);
   private static final List<String> PROTOCOLS = List.of("TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3");
 
   static {
@@ -77,7 +81,8 @@ public final class Tls implements SocketLayer, AutoCloseable {
   }
 
   Tls(TlsSettings settings, Path directory, LongSupplier nanoClock) throws ConfigException {
-    authorities = authorities(settings, directory);
+    List<String> skipped = new ArrayList<>();
+    authorities = authorities(settings, directory, skipped::add);
     serverIdentity =
         identity(directory, settings.certFile, settings.keyFile, settings.keyFilePass.value());
     Identity clientIdentity =
@@ -88,7 +93,8 @@ public final class Tls implements SocketLayer, AutoCloseable {
                 settings.clientKeyFile,
                 settings.clientKeyFilePass.value())
             : serverIdentity;
-    requireAuthorities(settings);
+    requireAuthorities(settings, skipped);
+    skipped.forEach(why -> LOG.warn("TLS ignores a CA: {}", why));
     dates = new CertificateDates(serverIdentity.chain(), clientIdentity.chain(), authorities.all());
     X509TrustManager trusted = new PeerVerifier(() -> authorities, this::admitted);
     server = context(serverIdentity, trusted);
@@ -187,34 +193,41 @@ public final class Tls implements SocketLayer, AutoCloseable {
     return file.value();
   }
 
-  private static Authorities authorities(TlsSettings settings, Path directory)
-      throws ConfigException {
+  private static Authorities authorities(
+      TlsSettings settings, Path directory, Consumer<String> skipped) throws ConfigException {
     List<CertificateFiles.Entry> authorities = new ArrayList<>();
     if (settings.caCertFile.isSet()) {
-      authorities.addAll(CertificateFiles.entries(directory.resolve(settings.caCertFile.value())));
+      authorities.addAll(
+          CertificateFiles.authorities(directory.resolve(settings.caCertFile.value()), skipped));
     }
     if (settings.caCertDir.isSet()) {
-      authorities.addAll(CertificateFiles.readAll(directory.resolve(settings.caCertDir.value())));
+      authorities.addAll(
+          CertificateFiles.authoritiesIn(directory.resolve(settings.caCertDir.value()), skipped));
     }
     return new Authorities(
         authorities, CipherList.levelOf(settings.ciphers.value()), InstantSource.system());
   }
 
-  private void requireAuthorities(TlsSettings settings) throws ConfigException {
+  private void requireAuthorities(TlsSettings settings, List<String> skipped)
+      throws ConfigException {
     boolean verifiesPeers =
         settings.authClients.value() != AuthClients.NO
             || settings.replication.value()
             || settings.cluster.value();
-    if (authorities.all().isEmpty() && verifiesPeers && settings.caCertDir.isSet()) {
+    if (!authorities.all().isEmpty() || !verifiesPeers) {
+      return;
+    }
+    if (!skipped.isEmpty()) {
+      throw new ConfigException(skipped.getFirst());
+    }
+    if (settings.caCertDir.isSet()) {
       throw new ConfigException(
           "tls-ca-cert-dir has no certificate under a hashed name: run openssl rehash "
               + settings.caCertDir.value());
     }
-    if (authorities.all().isEmpty() && verifiesPeers) {
-      throw new ConfigException(
-          "tls-ca-cert-file or tls-ca-cert-dir is required to verify peer certificates,"
-              + " unless tls-auth-clients, tls-replication and tls-cluster are all no");
-    }
+    throw new ConfigException(
+        "tls-ca-cert-file or tls-ca-cert-dir is required to verify peer certificates,"
+            + " unless tls-auth-clients, tls-replication and tls-cluster are all no");
   }
 
   private static SSLContext context(Identity identity, X509TrustManager trusted)

@@ -40,7 +40,9 @@ class AuthoritiesTest {
 
   private Authorities trusting(X509Bundle... bundles) {
     return new Authorities(
-        CertificateFiles.unmarked(Stream.of(bundles).map(X509Bundle::getCertificate).toList()),
+        Stream.of(bundles)
+            .map(each -> new CertificateFiles.Entry(each.getCertificate(), TrustSettings.NONE))
+            .toList(),
         level,
         () -> now);
   }
@@ -157,7 +159,7 @@ class AuthoritiesTest {
             "-----BEGIN TRUSTED CERTIFICATE-----\n"
                 + Base64.getMimeEncoder().encodeToString(content)
                 + "\n-----END TRUSTED CERTIFICATE-----\n");
-    return new Authorities(CertificateFiles.entries(file), level, () -> now);
+    return new Authorities(CertificateFiles.authorities(file, _ -> {}), level, () -> now);
   }
 
   @Test
@@ -198,14 +200,31 @@ class AuthoritiesTest {
   }
 
   @Test
+  void theLowestSecurityLevelShouldLeaveJavasOwnLimits() throws Exception {
+    X509Bundle root = issue("root", -9, 9, null);
+    KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+    generator.initialize(512);
+    X509Bundle weak =
+        new CertificateBuilder()
+            .subject("CN=weak")
+            .publicKey(generator.generateKeyPair().getPublic())
+            .buildIssuedBy(root);
+    level = SecurityLevel.LOWEST;
+
+    assertThatThrownBy(() -> verify(trusting(root), weak)).hasMessageContaining("refused by Java");
+  }
+
+  @Test
   void aCaDirectoryShouldBeReadOnlyUnderHashedNames() throws Exception {
     X509Bundle current = issue("current", -9, 9, null);
     Files.writeString(directory.resolve("old.pem"), issue("old", -9, 9, null).getCertificatePEM());
     Files.createSymbolicLink(
         directory.resolve("0123abcd.0"),
         Files.writeString(directory.resolve("current.pem"), current.getCertificatePEM()));
+    Files.writeString(
+        directory.resolve("4567abcd.0"), issue("off", -9, 9, null).getCertificatePEM().indent(2));
 
-    assertThat(CertificateFiles.readAll(directory))
+    assertThat(CertificateFiles.authoritiesIn(directory, _ -> {}))
         .extracting(CertificateFiles.Entry::certificate)
         .containsExactly(current.getCertificate());
   }

@@ -83,7 +83,8 @@ class PrivateKeyFileTest {
     assertRefused(encrypted, "", " is encrypted, but no passphrase is configured for it");
     assertRefused(encrypted, "wrong", " cannot be decrypted: check its passphrase");
     assertRefused(key("ec-sec1-aes128"), "wrong", " cannot be decrypted: check its passphrase");
-    assertRefused(key("ec-pkcs8-costly-scrypt"), PASSWORD, " needs over 64 MB to be decrypted");
+    assertThatThrownBy(() -> PrivateKeyFile.read(key("ec-pkcs8-costly-scrypt"), PASSWORD))
+        .hasMessageContainingAll("openssl pkey -aes256", "need over 64 MB");
     assertRefused(directory.resolve("none"), "", ": No such file or directory");
     assertRefused(write(directory, "hello"), "", " contains no private key");
     assertRefused(

@@ -39,6 +39,7 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -507,5 +508,25 @@ class ServerEngineTest {
             "both.pem");
     assertThat(ping(tls, engineOf(clientContext(client))).getLocalCertificates()).isNotEmpty();
     assertThat(tls.engineReason()).contains("set tls-engine boringssl");
+  }
+
+  @Test
+  void aConnectionThatAsksForItShouldCheckTheServersName() throws Exception {
+    Tls tls = read("tls-engine", "java", "tls-auth-clients", "no");
+
+    connectByName(tls, "server");
+    assertThatThrownBy(() -> connectByName(tls, "other")).hasMessageContaining("matching other");
+  }
+
+  private static void connectByName(Tls tls, String host) throws Exception {
+    SSLContext context = SSLContext.getInstance("TLS");
+    context.init(null, new TrustManager[] {Tls.material(() -> tls).trust()}, null);
+    SSLEngine engine = context.createSSLEngine(host, 6380);
+    SSLParameters parameters = engine.getSSLParameters();
+    parameters.setEndpointIdentificationAlgorithm("HTTPS");
+    engine.setSSLParameters(parameters);
+    try (Conversation conversation = new Conversation(engine, tls.serverEngine())) {
+      conversation.settle();
+    }
   }
 }
