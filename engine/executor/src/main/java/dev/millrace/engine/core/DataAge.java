@@ -307,8 +307,8 @@ public final class DataAge {
   }
 
   /**
-   * Returns the (offset, time) samples needed to compute the data's age after a restart, or null if
-   * there are none. The replica may restart at its applied, fsynced or received offset. So the
+   * Returns the (offset, time) samples needed to compute the data's age after a restart, or null on a
+   * master. The replica may restart at its applied, fsynced or received offset. So the
    * result has one sample for each of these offsets, plus the newest sample.
    */
   public @Nullable Saved toSave(long durableOffset) {
@@ -318,7 +318,7 @@ public final class DataAge {
             .filter(Objects::nonNull)
             .distinct()
             .toList();
-    return id == null || marks.isEmpty() ? null : new Saved(id, marks);
+    return id == null ? null : new Saved(id, marks);
   }
 
   /** Restores the state saved before a restart. Call before the first {@link #updatePosition}. */

@@ -55,6 +55,7 @@ public final class ReplicaCondition {
   private Origin origin = Origin.ALL_KEYS;
   private long failedForMissingKeys;
   private boolean lacksWrite;
+  private boolean hasSynced;
   private @Nullable String stuckReason;
   private @Nullable ReasonStore stuckStore;
   private @Nullable ReasonStore lostWriteStore;
@@ -107,6 +108,19 @@ public final class ReplicaCondition {
         && stuckReason == null
         && !lacksWrite
         && !loading.preventsPromotion();
+  }
+
+  /**
+   * Whether the dataset is a copy of a master's, of any age. False until the first sync, and again
+   * from a promotion on.
+   */
+  public boolean hasSynced() {
+    return hasSynced;
+  }
+
+  /** Records that the dataset is a copy of a master's. */
+  public void synced() {
+    hasSynced = true;
   }
 
   /** Whether the dataset needs a full sync to match the replication stream again. */
@@ -254,6 +268,7 @@ public final class ReplicaCondition {
    */
   public void promoted(boolean awaitsBase) {
     age.reset();
+    hasSynced = false;
     replaced(Origin.ALL_KEYS);
     if (awaitsBase) {
       diverged();

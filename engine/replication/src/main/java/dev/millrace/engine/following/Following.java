@@ -1,5 +1,7 @@
 package dev.millrace.engine.following;
 
+import dev.millrace.engine.recovery.RdbHistory;
+import java.util.Map;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.admin.info.InfoSection;
@@ -225,7 +227,7 @@ public final class Following implements AutoCloseable {
   private AgeWatch newAgeWatch() {
     return new AgeWatch(
         core.config(),
-        core.condition().age(),
+        core.condition(),
         storage,
         masterSide.replication().replicas(),
         link,
@@ -387,8 +389,8 @@ public final class Following implements AutoCloseable {
             ? ApplyLimit.NONE
             : ApplyLimitFile.read(core.config().persistence.logDirectory());
     limitFile.restore(saved);
-    if (isReplica && isSyncLess(log)) {
-      role.loadedWithoutOlderKeys();
+    if (isReplica) {
+      restoreOrigin(log, offset);
     }
     ageWatch.start(isReplica && log != null);
     partialBase.restore();
@@ -425,12 +427,19 @@ public final class Following implements AutoCloseable {
     }
   }
 
-  private boolean isSyncLess(@Nullable SegmentedLog log) throws IOException {
+  /** Restores what the loaded RDB file says about where the dataset came from. */
+  private void restoreOrigin(@Nullable SegmentedLog log, long offset) throws IOException {
     if (log != null && log.bases().isEmpty()) {
-      return false;
+      return;
     }
     Path loaded = log == null ? core.config().persistence.rdbFile() : log.bases().getFirst().path();
-    return RdbAux.of(loaded, core.config()).containsKey(RdbHeader.ReplicationPoint.SYNC_LESS);
+    Map<String, String> aux = RdbAux.of(loaded, core.config());
+    if (aux.containsKey(RdbHeader.ReplicationPoint.SYNC_LESS)) {
+      role.loadedWithoutOlderKeys();
+    }
+    if (log == null && RdbHistory.isOfSyncedReplica(aux, ownership.history(), offset)) {
+      core.condition().synced();
+    }
   }
 
   /** The replication commands, for both masters and replicas. */

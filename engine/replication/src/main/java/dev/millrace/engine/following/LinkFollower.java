@@ -204,6 +204,7 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
     return executor.call(() -> {
       MasterLink.StreamSink sink = queue.open(from, master, offset);
       if (link.is(from)) {
+        position.condition().synced();
         streamBegins.accept(from, master);
       }
       return sink;

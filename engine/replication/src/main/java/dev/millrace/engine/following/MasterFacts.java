@@ -94,7 +94,12 @@ final class MasterFacts {
     boolean isFit =
         PromotionRule.consents(
             role.facts(), PromotionRequest.ofAnyAge(Mechanism.SENTINEL, Kind.AUTOMATIC));
-    out.field("slave_priority", isFit ? settings.replicaPriority.value() : 0);
+    long priority = isFit ? settings.replicaPriority.value() : 0;
+    out.field("slave_priority", condition.hasSynced() ? priority : 0);
+    if (!condition.hasSynced()) {
+      // Our own Sentinel may know better, or be told to accept the loss.
+      out.field("replica_priority_after_sync", priority);
+    }
     out.field("slave_read_only", settings.replicaReadOnly.value() ? 1 : 0);
     out.field("replica_announced", settings.replicaAnnounced.value() && !role.isHidden() ? 1 : 0);
     DelayedApply delayed = delay.delayedApply();

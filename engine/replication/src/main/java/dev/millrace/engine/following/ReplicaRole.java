@@ -119,6 +119,8 @@ final class ReplicaRole implements Role {
     // replicas. With "replica-serve-stale-data no", a disconnected target would reject our
     // handshake.
     follow(replica, links.toSuccessor(replica, answered.andThen(_ -> stream.disconnectReplicas())));
+    // Writes are paused, so this server has all that the target has. An abort promotes it again.
+    condition.synced();
   }
 
   private void follow(ReplicaOf master, MasterLink started) {

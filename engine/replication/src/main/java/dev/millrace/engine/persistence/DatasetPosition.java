@@ -78,6 +78,10 @@ public final class DatasetPosition {
     return condition.lacksKeys();
   }
 
+  boolean hasSynced() {
+    return condition.hasSynced();
+  }
+
   /** An offset from which the dataset has not changed up to {@link #offset}. */
   long writesEnd() {
     return Math.min(stream.writesEnd(), offset());

@@ -89,6 +89,9 @@ final class RdbHeaders {
       if (!isBase && position.writesEnd() < position.offset()) {
         auxFields.put(RdbHistory.WRITES_END_FIELD, Long.toString(position.writesEnd()));
       }
+      if (!isBase && !position.hasSynced()) {
+        auxFields.put(RdbHistory.UNSYNCED_FIELD, "1");
+      }
     }
     return new RdbHeader(
         Release.REDIS, clock.wallMillis() / 1000, keyspace.usedBytes(), point, isBase, auxFields);

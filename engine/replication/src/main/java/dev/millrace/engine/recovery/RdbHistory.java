@@ -18,10 +18,12 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   millrace-earlier-ids   ‹ID›:‹valid up to›,‹ID›:‹valid up to›,…   the newest first
  *   millrace-writes-end    ‹offset›     if only pings and published messages followed that offset
+ *   millrace-unsynced      1            unless a replica that had synced has saved the file
  * </pre>
  */
 public record RdbHistory(ReplicationHistory history, long offset) {
   public static final String WRITES_END_FIELD = "millrace-writes-end";
+  public static final String UNSYNCED_FIELD = "millrace-unsynced";
   private static final String EARLIER_FIELD = "millrace-earlier-ids";
   private static final Pattern ENTRY = Pattern.compile("([0-9a-f]{40}):(\\d{1,18})");
 
@@ -43,6 +45,20 @@ public record RdbHistory(ReplicationHistory history, long offset) {
     }
     long offset = Long.parseLong(offsetText);
     return new RdbHistory(new ReplicationHistory(id, earlier(aux, id, offset), false), offset);
+  }
+
+  /**
+   * Whether a dump with these aux fields was saved by a replica that had synced, and holds the
+   * dataset with this history and offset. Nothing shows that for a base or another program's dump.
+   */
+  public static boolean isOfSyncedReplica(
+      Map<String, String> aux, ReplicationHistory loaded, long offset) {
+    RdbHistory saved = of(aux);
+    return saved != null
+        && loaded.covers(saved.history.id(), offset)
+        && "0".equals(aux.get("aof-base"))
+        && aux.keySet().stream().anyMatch(name -> name.startsWith("millrace-"))
+        && !aux.containsKey(UNSYNCED_FIELD);
   }
 
   /** The offset from which the dataset in a file with these aux fields had not changed. */

@@ -21,8 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Persists the {@link DataAge} across a restart, in {@code <AOF directory>.age}. An outdated file
- * is safe: it only makes the data seem older. The file has one line:
+ * Persists the {@link DataAge} across a restart, in {@code <AOF directory>.age}. The file exists
+ * only on a replica that has synced, also if its age is unknown. An outdated file is safe: it makes
+ * the data seem older, or names an ID that does not cover the AOF. The file has one line:
  *
  * <pre>
  *   ‹replication ID› ‹boot ID› ‹monotonic ns› ‹Unix ms› [‹offset› ‹age in ns›] …
@@ -68,12 +69,16 @@ final class AgeFile implements AutoCloseable {
   }
 
   private DataAge.Saved parse(String[] words) {
+    ReplicationId id = ReplicationId.parse(words[0]);
     long nowNanos = environment.nanoTime();
     long downNanos = nowNanos - Long.parseLong(words[2]);
     if (bootId.equals(NO_BOOT_ID) || !bootId.equals(words[1]) || downNanos < 0) {
       long downMillis = environment.currentTimeMillis() - Long.parseLong(words[3]);
       if (downMillis < 0) {
-        throw new IllegalArgumentException("it was written in the future; check the system clock");
+        LOG.warn(
+            "{} was written in the future, so the age of the data is unknown; check the system clock",
+            path);
+        return new DataAge.Saved(id, List.of());
       }
       downNanos = TimeUnit.MILLISECONDS.toNanos(downMillis + 1);
     }
@@ -82,7 +87,7 @@ final class AgeFile implements AutoCloseable {
       long nanos = nowNanos - downNanos - Long.parseLong(words[i + 1]);
       marks.add(new Mark(Long.parseLong(words[i]), nanos));
     }
-    return new DataAge.Saved(ReplicationId.parse(words[0]), marks);
+    return new DataAge.Saved(id, marks);
   }
 
   private static String bootId() {

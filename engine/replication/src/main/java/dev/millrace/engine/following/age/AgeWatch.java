@@ -1,5 +1,6 @@
 package dev.millrace.engine.following.age;
 
+import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.backlog.Cooldown;
 import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.admin.info.InfoWriter;
@@ -44,6 +45,7 @@ public final class AgeWatch implements Periodic, AutoCloseable {
   }
 
   private final Config config;
+  private final ReplicaCondition condition;
   private final DataAge age;
   private final Storage storage;
   private final CurrentLink link;
@@ -62,7 +64,7 @@ public final class AgeWatch implements Periodic, AutoCloseable {
 
   public AgeWatch(
       Config config,
-      DataAge age,
+      ReplicaCondition condition,
       Storage storage,
       Replicas replicas,
       CurrentLink link,
@@ -71,7 +73,8 @@ public final class AgeWatch implements Periodic, AutoCloseable {
       FileJobs jobs,
       LongSupplier clockMillis) {
     this.config = config;
-    this.age = age;
+    this.condition = condition;
+    this.age = condition.age();
     this.catchUp = storage.catchUp();
     this.storage = storage;
     this.replicas = replicas;
@@ -83,13 +86,20 @@ public final class AgeWatch implements Periodic, AutoCloseable {
   }
 
   /**
-   * Restores the replica's {@link DataAge} from the file saved before the restart. Runs on the
-   * startup thread.
+   * Restores the replica's {@link DataAge}, and whether it has synced, from the file saved before
+   * the restart. Runs on the startup thread.
    */
   public void start(boolean isReplicaWithAof) {
     DataAge.Saved saved = file.read();
-    if (saved != null && isReplicaWithAof) {
+    if (saved == null || !isReplicaWithAof) {
+      return;
+    }
+    if (!saved.marks().isEmpty()) {
       age.restore(saved);
+    }
+    // The file may have outlived its AOF, or a promotion.
+    if (storage.store().position().history().covers(saved.id(), storage.store().stream().offset())) {
+      condition.synced();
     }
   }
 
@@ -140,6 +150,8 @@ public final class AgeWatch implements Periodic, AutoCloseable {
       session = new ProbeSession(open, connection);
       session.probe.received(received);
       session.probe.start();
+      // A crash right after the sync must find the file.
+      save();
     }
   }
 
@@ -163,7 +175,7 @@ public final class AgeWatch implements Periodic, AutoCloseable {
    */
   private void save() {
     if (config.persistence.appendonly.value()) {
-      file.save(age.toSave(storage.durability().durableOffset()));
+      file.save(condition.hasSynced() ? age.toSave(storage.durability().durableOffset()) : null);
     }
   }
 

@@ -60,10 +60,18 @@ class AgeFileTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", " boot", " boot 1 2 3", " boot 1 99999999999999 3 4"})
-  void aCorruptOrFutureDatedFileIsIgnored(String rest) throws IOException {
+  @ValueSource(strings = {"", " boot", " boot 1 2 3"})
+  void aCorruptFileIsIgnored(String rest) throws IOException {
     Files.writeString(directory.resolve("aof.age"), ID + rest);
 
     assertThat(read()).isNull();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {" boot 1 2", " boot 1 99999999999999 3 4"})
+  void aFileWithoutMarksOrFromTheFutureShowsASyncOfUnknownAge(String rest) throws IOException {
+    Files.writeString(directory.resolve("aof.age"), ID + rest);
+
+    assertThat(read()).isEqualTo(new DataAge.Saved(ID, List.of()));
   }
 }

@@ -6,6 +6,7 @@ import java.util.Map;
  * A replica's replication status from INFO.
  *
  * @param host the host of the replica's master; empty if never reported
+ * @param priority 0 if even a forced failover must not choose the replica
  * @param offset the replication offset that the replica has applied
  * @param isAnnounced whether clients may be given the replica's address
  * @param isStuck whether the replica has stopped at a command that it cannot execute
@@ -13,6 +14,7 @@ import java.util.Map;
  * @param ageMillis the age of its data; -1 if unknown
  * @param isWritable whether the replica would accept writes if promoted
  * @param wasNeverLinked true if the replica has never connected to its current master
+ * @param isUnsynced whether it reports that it has not synced since it was empty or a master
  */
 record Following(
     String host,
@@ -25,7 +27,8 @@ record Following(
     Age age,
     long ageMillis,
     boolean isWritable,
-    boolean wasNeverLinked) {
+    boolean wasNeverLinked,
+    boolean isUnsynced) {
   /** Whether a replica knows the age of its data. */
   enum Age {
     /**
@@ -44,7 +47,9 @@ record Following(
 
   /** The defaults until a replica's first report. */
   static final Following UNKNOWN =
-      new Following("", 0, false, 100, 0, true, false, Age.UNKNOWN, -1, true, false);
+      new Following("", 0, false, 100, 0, true, false, Age.UNKNOWN, -1, true, false, false);
+
+  private static final String UNSYNCED_PRIORITY = "replica_priority_after_sync";
 
   /** Parses the fields of INFO; missing fields keep their previous values. */
   static Following read(Map<String, String> fields, Following before) {
@@ -52,14 +57,15 @@ record Following(
         host(fields.getOrDefault("master_host", before.host)),
         (int) number(fields, "master_port", before.port),
         fields.getOrDefault("master_link_status", before.isLinkUp ? "up" : "").equals("up"),
-        (int) number(fields, "slave_priority", before.priority),
+        (int) number(fields, UNSYNCED_PRIORITY, number(fields, "slave_priority", before.priority)),
         number(fields, "slave_repl_offset", before.offset),
         number(fields, "replica_announced", before.isAnnounced ? 1 : 0) != 0,
         fields.containsKey("repl_stuck"),
         age(fields),
         number(fields, "master_data_age_ms", -1),
         !fields.containsKey("replica_write_obstacle"),
-        "0".equals(fields.get("master_link_was_up")));
+        "0".equals(fields.get("master_link_was_up")),
+ fields.containsKey(UNSYNCED_PRIORITY));
   }
 
   private static Age age(Map<String, String> fields) {

@@ -87,7 +87,7 @@ final class ReplicaFitness {
     // The master's key count may be old or unknown. A blank server has offset 0, or 1 in Redis.
     boolean isBlank = report.linkDownMillis() < 0 && report.following().offset() <= 1;
     boolean hasReturnedEmpty = report.keys() == 0 && (isBlank || master.lastRecognized.keys() > 0);
-    if (replica.role == Role.MASTER || hasReturnedEmpty) {
+    if (replica.role == Role.MASTER || hasReturnedEmpty || report.following().isUnsynced()) {
       return true;
     }
     // Right after a failover, an up-to-date replica may still be connecting to the new master.
@@ -99,16 +99,8 @@ final class ReplicaFitness {
       case FORMER_MASTER -> true;
       case FOLLOWED_MASTER -> false;
       case UNKNOWN ->
-          master.lineage.isCurrentKnown()
-              ? !hasLostItsLink && !hasFollowedOnlyPredecessor(replica)
-              : hasNoRecordOfASync(report);
+          master.lineage.isCurrentKnown() && !hasLostItsLink && !hasFollowedOnlyPredecessor(replica);
     };
-  }
-
-  /** A Millrace server with an AOF remembers the age of its data, until it becomes a master. */
-  private static boolean hasNoRecordOfASync(InfoReport report) {
-    Following following = report.following();
-    return following.wasNeverLinked() && following.ageMillis() < 0 && report.durableOffset() > 0;
   }
 
   /**

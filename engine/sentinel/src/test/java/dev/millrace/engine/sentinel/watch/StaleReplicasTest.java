@@ -206,9 +206,13 @@ class StaleReplicasTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"-1, 500, false", "2000, 500, true", "-1, 0, true"})
-  void aRestartedSentinelShouldRefuseAServerWhoseAofHasNoRecordOfASync(
-      int ageMillis, int durableOffset, boolean isPromoted) {
+  @CsvSource({
+    "slave_priority:100, true, true",
+    "slave_priority:0 replica_priority_after_sync:100, false, true",
+    "slave_priority:0 replica_priority_after_sync:0, false, false"
+  })
+  void aRestartedSentinelShouldPromoteAServerThatHasNotSyncedOnlyOnRequest(
+      String priority, boolean isPromoted, boolean canBeForced) {
     FakeWorld restarted =
         FakeWorld.watching(
             "monitor m 10.0.0.1 6379 1",
@@ -219,13 +223,14 @@ class StaleReplicasTest {
     dead.stop();
     survivor.isLinkUp = false;
     survivor.extraInfo =
-        fields(
-            "master_link_was_up:0 master_link_down_since_seconds:-1 master_data_age_ms:%d log_durable_offset:%d"
-                .formatted(ageMillis, durableOffset));
+        fields("master_link_was_up:0 master_link_down_since_seconds:-1 " + priority);
 
     restarted.advance(10_000);
-
     assertThat(survivor.received.contains(PROMOTION)).isEqualTo(isPromoted);
+
+    restarted.call("failover", "m");
+    restarted.advance(3_000);
+    assertThat(survivor.received.contains(PROMOTION)).isEqualTo(canBeForced);
   }
 
   @Test
