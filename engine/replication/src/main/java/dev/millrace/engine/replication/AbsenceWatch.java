@@ -43,8 +43,10 @@ final class AbsenceWatch {
   private final OutageWindow window;
 
   private long replicaUntilMillis = Long.MIN_VALUE;
+  private boolean hadStockSentinel;
   private long checkedMillis;
   private long checkedOffset;
+  private long tickMillis;
 
   /**
    * Watches the replicas of {@code replication}.
@@ -80,6 +82,8 @@ final class AbsenceWatch {
     }
     window.restore();
     ReplicasFile.Content found = disk.read();
+    hadStockSentinel = found.hasStockSentinel();
+    recallStockSentinel(nowMillis);
     found.replicas().forEach(absent::add);
     for (AbsentReplica replica : absent.all()) {
       if (replica.reported() != Outlook.State.LOST) {
@@ -98,10 +102,19 @@ final class AbsenceWatch {
   void loaded(long nowMillis) {
     replication.claims().restartGraces(nowMillis);
     window.loaded(nowMillis);
+    recallStockSentinel(nowMillis);
+  }
+
+  /** A stock replica may return before the Sentinel that watched the previous process. */
+  private void recallStockSentinel(long nowMillis) {
+    if (hadStockSentinel) {
+      replication.stockReplicas().sawSentinel(nowMillis);
+    }
   }
 
   /** Runs the periodic checks, ten times a second. */
   void tick(Role role, long nowMillis) {
+    tickMillis = nowMillis;
     window.tick(role, nowMillis);
     // Take the role from the configuration, not the link: a replica that is shutting down has
     // already closed its link.
@@ -129,7 +142,7 @@ final class AbsenceWatch {
 
   private ReplicasOnDisk.State state() {
     return new ReplicasOnDisk.State(
-        inherited.isOwnList(), absent.all(), replication.replicas().positions(), inherited.all());
+        inherited.isOwnList(), replication.stockReplicas().remembersSentinel(tickMillis), absent.all(), replication.replicas().positions(), inherited.all());
   }
 
   private boolean isCheckDue(long nowMillis) {

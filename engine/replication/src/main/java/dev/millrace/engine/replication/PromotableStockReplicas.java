@@ -11,7 +11,8 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import java.util.function.LongUnaryOperator;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a stock replica from being promoted while it replays old writes. It reports its link as up
@@ -21,13 +22,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 final class PromotableStockReplicas {
+  private static final Logger LOG = LoggerFactory.getLogger(PromotableStockReplicas.class);
   private static final String HELLO_CHANNEL = "__sentinel__:hello";
 
-  // Our own Sentinels have "millrace" before the last word.
-  private static final Pattern SENTINEL_NAME = Pattern.compile("sentinel-\\w{8}-(cmd|pubsub)");
-
-  // A Sentinel tries to connect once a second.
-  private static final long SENTINEL_RECONNECT_MILLIS = 2000;
+  // An ID may have any characters. Our own Sentinels have "millrace" before the last word.
+  private static final Pattern SENTINEL_NAME = Pattern.compile("sentinel-.{8}-(cmd|pubsub)");
 
   // A Sentinel that restarts or loses its connection still watches this master.
   private static final long SENTINEL_MEMORY_MILLIS = 60_000;
@@ -36,8 +35,7 @@ final class PromotableStockReplicas {
   private final Clients clients;
   private final ReplicationStream stream;
   private final LongUnaryOperator ageMillis;
-  private final Cooldown sinceStart = new Cooldown(SENTINEL_RECONNECT_MILLIS);
-  private final Cooldown sinceSentinelLeft = new Cooldown(SENTINEL_MEMORY_MILLIS);
+  private final Cooldown sinceSentinelSeen = new Cooldown(SENTINEL_MEMORY_MILLIS);
 
   /**
    * Creates the rule.
@@ -52,13 +50,26 @@ final class PromotableStockReplicas {
     this.ageMillis = ageMillis;
   }
 
-  void loaded(long nowMillis) {
-    sinceStart.start(nowMillis);
+  /** Counts a stock Sentinel as connected just now. */
+  void sawSentinel(long nowMillis) {
+    sinceSentinelSeen.start(nowMillis);
+  }
+
+  /** Whether a stock Sentinel was seen within the last minute. A restart must remember that. */
+  boolean remembersSentinel(long nowMillis) {
+    return !sinceSentinelSeen.isOver(nowMillis);
   }
 
   void disconnected(Client client, long nowMillis) {
     if (isStockSentinel(client)) {
-      sinceSentinelLeft.start(nowMillis);
+      sawSentinel(nowMillis);
+    }
+  }
+
+  /** Looks for a stock Sentinel. Call once a second while any replica is known. */
+  void tick(long nowMillis) {
+    if (isSentinelConnected()) {
+      sawSentinel(nowMillis);
     }
   }
 
@@ -73,9 +84,11 @@ final class PromotableStockReplicas {
   }
 
   private boolean isWatched(long nowMillis) {
-    return config.cluster.enabled.value()
-        || !sinceSentinelLeft.isOver(nowMillis)
-        || clients.all().stream().anyMatch(PromotableStockReplicas::isStockSentinel);
+    return config.cluster.enabled.value() || remembersSentinel(nowMillis) || isSentinelConnected();
+  }
+
+  private boolean isSentinelConnected() {
+    return clients.all().stream().anyMatch(PromotableStockReplicas::isStockSentinel);
   }
 
   /** Decides the PSYNC of a replica that this rule includes. */
@@ -86,21 +99,38 @@ final class PromotableStockReplicas {
         config.replication.replicaMaxStaleness.value() * 1000);
   }
 
-  /**
-   * Decides a PSYNC. Returns null if the decision depends on Sentinels that may not have
-   * reconnected since the start.
-   */
-  @Nullable ResyncDecision decide(Replica replica, ResyncRequest request, long nowMillis) {
-    ResyncDecision ordinary = ResyncPolicy.decide(request);
+  /** Decides a PSYNC, and marks a replica that may replay old writes only for lack of a Sentinel. */
+  ResyncDecision decide(Replica replica, ResyncRequest request, long nowMillis) {
     // The second PSYNC of a dual-channel sync belongs to a full sync.
-    if (!isCandidate(replica) || replica.channel() != null) {
-      return ordinary;
+    if (isCandidate(replica) && replica.channel() == null && isStale(request)) {
+      if (isWatched(nowMillis)) {
+        return decideCautiously(request);
+      }
+      replica.replaysOldWrites(true);
     }
-    ResyncDecision cautious = decideCautiously(request);
-    if (cautious.outcome() == ordinary.outcome() || includes(replica, nowMillis)) {
-      return cautious;
+    return ResyncPolicy.decide(request);
+  }
+
+  /**
+   * Whether a marked replica must be disconnected, because a stock Sentinel has appeared since its
+   * PSYNC. Unmarks one that has caught up.
+   *
+   * @param reconnect the request that it would send then
+   */
+  boolean mustDisconnect(Replica replica, ResyncRequest reconnect, long nowMillis) {
+    replica.replaysOldWrites(isStale(reconnect));
+    if (!replica.replaysOldWrites() || !includes(replica, nowMillis)) {
+      return false;
     }
-    return sinceStart.isOver(nowMillis) ? ordinary : null;
+    LOG.warn(
+        "Disconnecting replica {} for a full sync: a stock Sentinel has connected, and could promote"
+            + " it while it replays old writes (see repl-stock-replicas-promotable)",
+        replica.name());
+    return true;
+  }
+
+  private boolean isStale(ResyncRequest request) {
+    return decideCautiously(request).outcome() != ResyncPolicy.decide(request).outcome();
   }
 
   private boolean isCandidate(Replica replica) {

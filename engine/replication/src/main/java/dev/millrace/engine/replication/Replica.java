@@ -88,6 +88,7 @@ public final class Replica {
   private final ReplicaOptions options = new ReplicaOptions();
   private State state = State.HANDSHAKE;
   private boolean needsCurrentBase;
+  private boolean replaysOldWrites;
   private @Nullable Replica main;
   private @Nullable Replica channel;
   private @Nullable ReplicationId followedId;
@@ -208,6 +209,15 @@ public final class Replica {
 
   void needsCurrentBase(boolean value) {
     needsCurrentBase = value;
+  }
+
+  /** Whether it is catching up in a way that a stock Sentinel would have ruled out. */
+  boolean replaysOldWrites() {
+    return replaysOldWrites;
+  }
+
+  void replaysOldWrites(boolean value) {
+    replaysOldWrites = value;
   }
 
   /**

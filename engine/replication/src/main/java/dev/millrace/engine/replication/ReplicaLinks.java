@@ -392,13 +392,7 @@ public final class ReplicaLinks implements Periodic {
 
   /** Disconnects all replicas, so that they reconnect and resync against the new state. */
   public void closeReplicas() {
-    for (Replica replica : List.copyOf(replicas.attached())) {
-      ReplicaSender sender = replica.sender();
-      if (sender != null) {
-        sender.close();
-      }
-      close(replica);
-    }
+    List.copyOf(replicas.attached()).forEach(ReplicaLinks::abort);
     segmentRequests.closeAll();
     rdbChannels.closeAll();
     boundaries.closeAll();
@@ -423,6 +417,14 @@ public final class ReplicaLinks implements Periodic {
     segmentRequests.closeAll();
     rdbChannels.closeAll();
     boundaries.closeAll();
+  }
+
+  private static void abort(Replica replica) {
+    ReplicaSender sender = replica.sender();
+    if (sender != null) {
+      sender.close();
+    }
+    close(replica);
   }
 
   static void close(Replica replica) {
@@ -510,6 +512,9 @@ public final class ReplicaLinks implements Periodic {
     }
     boundaries.sendKeepalives();
     rdbChannels.tick(nowMillis, settings.timeoutSeconds() * SECOND_MILLIS);
+    if (!replicas.isEmpty() || !replicas.absent().all().isEmpty()) {
+      stockReplicas.tick(nowMillis);
+    }
     if (replicas.isEmpty()) {
       lastPingMillis = nowMillis;
       return;
@@ -532,6 +537,9 @@ public final class ReplicaLinks implements Periodic {
       if (replica.state() == Replica.State.ONLINE && isSilent(replica, nowMillis)) {
         LOG.warn("Disconnecting timedout replica: {}", replica.remoteAddress());
         close(replica);
+      } else if (replica.replaysOldWrites()
+          && stockReplicas.mustDisconnect(replica, resyncs.reconnectOf(replica), nowMillis)) {
+        abort(replica);
       }
     }
   }

@@ -14,11 +14,10 @@ import java.util.function.UnaryOperator;
 
 /**
  * The file next to the AOF directory that persists replica positions across restarts. It exists
- * only while a replica is known, and is used only for reporting and for the {@link Grace} period
- * after a restart.
+ * only while a replica is known, and is used for reporting, for the {@link Grace} period after a restart, and for {@link PromotableStockReplicas}.
  *
  * <pre>
- * millrace-replicas 1 master|replica
+ * millrace-replicas 1 master|replica [stock-sentinel]
  * host port replication-id offset sent-offset since-millis reported [status]
  * </pre>
  *
@@ -30,6 +29,7 @@ final class ReplicasFile {
   private static final String HEADER = "millrace-replicas 1 ";
   private static final String MASTER_HEADER = HEADER + "master";
   private static final String REPLICA_HEADER = HEADER + "replica";
+  private static final String STOCK_SENTINEL = " stock-sentinel";
   private static final int FIELDS = 7;
   private static final int BYTES_MAX = 4 << 20;
 
@@ -38,15 +38,17 @@ final class ReplicasFile {
    *
    * @param wasMaster whether this server was a master while the listed replicas were connected;
    *     false if it was itself a replica
+   * @param hasStockSentinel whether a stock Sentinel watched it
    */
-  record Content(boolean wasMaster, List<AbsentReplica> replicas, List<KnownReplica> inherited) {
-    static final Content EMPTY = new Content(false, List.of(), List.of());
+  record Content(boolean wasMaster, boolean hasStockSentinel, List<AbsentReplica> replicas, List<KnownReplica> inherited) {
+    static final Content EMPTY = new Content(false, false, List.of(), List.of());
 
     /** Converts between the monotonic clock and the file's Unix times. */
     Content shifted(long millis) {
       UnaryOperator<AbsentReplica> shift = each -> each.withSince(each.sinceMillis() + millis);
       return new Content(
           wasMaster,
+          hasStockSentinel,
           replicas.stream().map(shift).toList(),
           inherited.stream()
               .map(each -> new KnownReplica(each.status(), shift.apply(each.position()), null))
@@ -78,7 +80,8 @@ final class ReplicasFile {
     try (InputStream in = Files.newInputStream(file)) {
       lines = new String(in.readNBytes(BYTES_MAX), StandardCharsets.ISO_8859_1).lines().toList();
     }
-    String header = lines.isEmpty() ? "" : lines.getFirst();
+    String first = lines.isEmpty() ? "" : lines.getFirst();
+    String header = first.replace(STOCK_SENTINEL, "");
     if (!header.equals(MASTER_HEADER) && !header.equals(REPLICA_HEADER)) {
       throw new IOException("its first line is not a known header");
     }
@@ -99,7 +102,7 @@ final class ReplicasFile {
         throw new IOException("line " + (i + 1) + " is corrupt", e);
       }
     }
-    return new Content(header.equals(MASTER_HEADER), replicas, inherited);
+    return new Content(header.equals(MASTER_HEADER), first.endsWith(STOCK_SENTINEL), replicas, inherited);
   }
 
   private static AbsentReplica parse(String[] fields) {
@@ -123,6 +126,7 @@ final class ReplicasFile {
       return;
     }
     StringBuilder text = new StringBuilder(content.wasMaster() ? MASTER_HEADER : REPLICA_HEADER);
+    text.append(content.hasStockSentinel() ? STOCK_SENTINEL : "");
     content.replicas().forEach(each -> append(text, each));
     for (KnownReplica each : content.inherited()) {
       append(text, each.position());

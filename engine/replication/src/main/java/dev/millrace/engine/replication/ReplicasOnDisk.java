@@ -33,6 +33,7 @@ final class ReplicasOnDisk {
   /** The replicas that a server knows. */
   record State(
       boolean isMaster,
+      boolean hasStockSentinel,
       List<AbsentReplica> absent,
       List<AbsentReplica> connected,
       List<KnownReplica> inherited) {
@@ -56,7 +57,7 @@ final class ReplicasOnDisk {
   private final LongSupplier wallMillis;
   private final StateFileWriter writer;
 
-  private State saved = new State(false, List.of(), List.of(), List.of());
+  private State saved = new State(false, false, List.of(), List.of(), List.of());
   private long changedMillis;
   private boolean isFailing;
 
@@ -74,7 +75,7 @@ final class ReplicasOnDisk {
     try {
       ReplicasFile.Content found =
           file.read().shifted(clockMillis.getAsLong() - wallMillis.getAsLong());
-      saved = new State(found.wasMaster(), found.replicas(), List.of(), found.inherited());
+      saved = new State(found.wasMaster(), found.hasStockSentinel(), found.replicas(), List.of(), found.inherited());
       return found;
     } catch (IOException e) {
       LOG.warn(
@@ -130,7 +131,7 @@ final class ReplicasOnDisk {
         !now.absent().equals(saved.absent())
             || now.connected().size() != saved.connected().size()
             || !now.inheritedAddresses().equals(saved.inheritedAddresses())
-            || (now.isMaster() != saved.isMaster()
+            || ((now.isMaster() != saved.isMaster() || now.hasStockSentinel() != saved.hasStockSentinel())
                 && !(saved.absent().isEmpty() && saved.connected().isEmpty()))
             || (ageMillis >= progressMillis
                 && !withoutTimes(now.connected()).equals(withoutTimes(saved.connected())))
@@ -152,7 +153,7 @@ final class ReplicasOnDisk {
   private ReplicasFile.Content content() {
     List<AbsentReplica> all = new ArrayList<>(saved.absent());
     saved.connected().forEach(each -> all.add(each.afterCrash(changedMillis)));
-    return new ReplicasFile.Content(saved.isMaster(), all, saved.inherited())
+    return new ReplicasFile.Content(saved.isMaster(), saved.hasStockSentinel(), all, saved.inherited())
         .shifted(wallMillis.getAsLong() - clockMillis.getAsLong());
   }
 

@@ -31,8 +31,6 @@ final class Resyncs {
   private static final String INCOMPLETE =
       "Can't serve a full sync, because skip-unsupported-types has left out data. Sync from the"
           + " master first";
-  private static final String JUST_STARTED =
-      "LOADING The master has just started and waits for Sentinels to reconnect. Try again";
 
   /**
    * A PSYNC request. {@code requestedId} is the requested replication ID or "?", and {@code start}
@@ -147,11 +145,6 @@ final class Resyncs {
     Replica replica = psync.replica();
     ResyncRequest request = request(psync.connection(), psync.id(), psync.start(), betweenCommands);
     ResyncDecision decision = master.stockReplicas().decide(replica, request, psync.nowMillis());
-    if (decision == null) {
-      // After this error code, a stock replica sends the same PSYNC a second later.
-      replica.client().reply().error(JUST_STARTED);
-      return;
-    }
     // Recognize a returning replica by the replication ID and offset in its PSYNC. This does not
     // work in a dual-channel sync, where those values come from the new snapshot.
     ReplicationId followed = replica.channel() == null ? psync.id() : null;
@@ -336,6 +329,12 @@ final class Resyncs {
   private ResyncRequest request(
       Connection connection, @Nullable ReplicationId id, long start, boolean betweenCommands) {
     return new ResyncRequest(connection.remoteAddress(), id, start, betweenCommands, sources());
+  }
+
+  /** The request that a connected replica would make if it reconnected now. */
+  ResyncRequest reconnectOf(Replica replica) {
+    return new ResyncRequest(
+        replica.remoteAddress(), master.history().id(), replica.ackOffset(), true, sources());
   }
 
   /** The sources currently available for a resync. */

@@ -34,7 +34,6 @@ public final class Serving implements AutoCloseable {
   private final Storage storage;
   private final TransferThreads transfers;
   private final FullSyncs fullSyncs;
-  private final PromotableStockReplicas stockReplicas;
   private final ReplicaLinks replication;
   private final FeederPacing feederPacing;
   // A dedicated thread for saving replica positions, so that a slow fsync cannot block commands'
@@ -87,7 +86,7 @@ public final class Serving implements AutoCloseable {
             // A replica loads a smaller RDB in another way, for which it needs the length.
             bytes -> Loading.isVisibleToClients(config, bytes),
             core.dataset().keyspace.skipped());
-    stockReplicas =
+    PromotableStockReplicas stockReplicas =
         new PromotableStockReplicas(config, core.clients(), store.stream(), this::ageMillisAtMost);
     replication =
         new ReplicaLinks(
@@ -142,7 +141,6 @@ public final class Serving implements AutoCloseable {
   public void loaded() {
     core.clock().refresh();
     absences.loaded(core.clock().getAsLong());
-    stockReplicas.loaded(core.clock().getAsLong());
     // So that the age of the first writes is known too.
     lags.tick(core.clock().getAsLong());
   }

@@ -68,7 +68,7 @@ class ReplicasOnDiskTest implements OffExecutor {
 
   private static ReplicasOnDisk.State ofMaster(
       List<AbsentReplica> absent, List<AbsentReplica> connected) {
-    return new ReplicasOnDisk.State(true, absent, connected, List.of());
+    return new ReplicasOnDisk.State(true, false, absent, connected, List.of());
   }
 
   private List<AbsentReplica> savedReplicas() {
@@ -81,7 +81,7 @@ class ReplicasOnDiskTest implements OffExecutor {
   @Test
   void shouldReadFileFormatVersion1() throws IOException {
     Files.writeString(file(), "millrace-replicas 1 master\n::1 6380 " + ID + " 10 15 7 AT_RISK\n");
-    assertThat(disk.read()).isEqualTo(new ReplicasFile.Content(true, at(10), List.of()));
+    assertThat(disk.read()).isEqualTo(new ReplicasFile.Content(true, false, at(10), List.of()));
   }
 
   @Test

@@ -3,6 +3,8 @@ package dev.millrace.engine.integration;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.RespClient;
@@ -22,11 +24,25 @@ class PromotableStockReplicaTest {
     return SimulatedServer.start("repl-backlog-size 16kb", "replica-max-staleness 3");
   }
 
+  private static Position end(SimulatedServer master) {
+    return new Position(master.infoField("replication", "master_replid"), master.offset());
+  }
+
+  /** Returns the open connection of a stock replica that has got a partial resync. */
+  private static RespClient resume(SimulatedServer master, Position from) {
+    RespClient replica = master.connect();
+    replica.text("REPLCONF", "listening-port", 7000, "capa", "psync2");
+    assertThat(replica.wire("PSYNC", from.id(), from.offset() + 1)).contains(PARTIAL);
+    replica.send("REPLCONF", "ACK", from.offset());
+    sleepMillis(100);
+    return replica;
+  }
+
   /** Returns a position that has just left the backlog. */
   private static Position missWrites(SimulatedServer master) {
     master.client().text("SET", "first", 1);
     sleepMillis(2500);
-    Position left = new Position(master.infoField("replication", "master_replid"), master.offset());
+    Position left = end(master);
     Traffic.set(master.client(), "key", 200, 1000, 2_000_000);
     master.client().text("WAITAOF", 1, 0, 0);
     return left;
@@ -83,13 +99,7 @@ class PromotableStockReplicaTest {
   void anAbsentStockReplicaIsListedAsLostOnceItWouldGetAFullSync() {
     try (SimulatedServer master = master();
         RespClient _ = named(master, STOCK_SENTINEL)) {
-      try (RespClient replica = master.connect()) {
-        replica.text("REPLCONF", "listening-port", 7000, "capa", "psync2");
-        replica.text(
-            "PSYNC", master.infoField("replication", "master_replid"), master.offset() + 1);
-        replica.send("REPLCONF", "ACK", master.offset());
-        sleepMillis(100);
-      }
+      resume(master, end(master)).close();
       missOldWrites(master);
       assertThat(master.infoField("replication", "absent_replica0"))
           .contains("state=lost", "setting=repl-stock-replicas-promotable");
@@ -128,19 +138,49 @@ class PromotableStockReplicaTest {
   }
 
   @Simulated
-  @Test
-  void aRestartedMasterGivesSentinelsTimeToReconnect() {
-    try (SimulatedServer master = master()) {
+  @ParameterizedTest
+  @ValueSource(strings = {"sentinel-node-1.e-cmd", "sentinel-0123-567-pubsub"})
+  void aStockSentinelCountsWithAnyId(String name) {
+    try (SimulatedServer master = master();
+        RespClient _ = named(master, name)) {
+      assertThat(stockPsync(master, missOldWrites(master))).contains(FULL);
+    }
+  }
+
+  @Simulated
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRestartedMasterRemembersForAMinuteWhetherAStockSentinelWatchedIt(boolean wasWatched) {
+    try (SimulatedServer master = master();
+        RespClient _ = named(master, wasWatched ? STOCK_SENTINEL : "application")) {
+      resume(master, end(master)).close();
       Position left = missOldWrites(master);
       master.kill();
       master.restart();
-      assertThat(stockPsync(master, left)).contains("LOADING");
-      assertThat(psync(master, left, 7001, "millrace")).contains(PARTIAL);
+      assertThat(stockPsync(master, left)).contains(wasWatched ? FULL : PARTIAL);
 
-      sleepMillis(2100);
+      sleepMillis(61_000);
       assertThat(stockPsync(master, left)).contains(PARTIAL);
+    }
+  }
+
+  @Simulated
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aStockSentinelThatAppearsDisconnectsOnlyAReplicaThatStillReplaysOldWrites(
+      boolean hasCaughtUp) {
+    try (SimulatedServer master = master();
+        RespClient replica = resume(master, missOldWrites(master))) {
+      if (hasCaughtUp) {
+        replica.send("REPLCONF", "ACK", master.offset());
+      }
+      sleepMillis(4000);
+      assertThat(master.infoNumber("replication", "connected_slaves")).isEqualTo(1);
+
       try (RespClient _ = named(master, STOCK_SENTINEL)) {
-        assertThat(stockPsync(master, left)).contains(FULL);
+        sleepMillis(2000);
+        assertThat(master.infoNumber("replication", "connected_slaves"))
+            .isEqualTo(hasCaughtUp ? 1 : 0);
       }
     }
   }
