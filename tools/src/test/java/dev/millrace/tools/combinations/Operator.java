@@ -121,8 +121,8 @@ final class Operator {
 
   private void bringUp(Operation operation, Shard shard, Server node, boolean wasMaster)
       throws Exception {
-    // Sentinels do not detect that a master has restarted with older data. So when we restore a
-    // master's volume, we keep the master down until the failover is complete.
+    // Sentinels keep a master with older data once it has accepted a write, and our clients write
+    // at once. So a restored master stays down until the failover is complete.
     boolean mustWait = kind == Kind.SENTINEL && operation == Operation.RESTORE_VOLUME;
     if ((random.nextInt(3) == 0 || mustWait) && wasMaster && kind != Kind.SINGLE) {
       trace.add("  which stays down until it has a successor");

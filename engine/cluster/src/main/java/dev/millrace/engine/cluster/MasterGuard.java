@@ -12,6 +12,7 @@ import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.promotion.LostDataRule;
 import dev.millrace.engine.promotion.LostDataRule.Dataset;
+import dev.millrace.engine.promotion.LostDataRule.Start;
 import dev.millrace.engine.replication.ReplicaLinks;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -30,44 +31,36 @@ import java.util.stream.IntStream;
 record MasterGuard(Cluster cluster, PluginContext server) implements MasterCheck {
   private static final int INFO_BYTES_MAX = 1 << 20;
   private static final Pattern KEYS = Pattern.compile("db0:keys=(\\d{1,18})");
-  private static final Pattern SAVES = Pattern.compile("\nrepl_keep_replaced_datasets:[1-9]");
 
   /** What this replica holds. Its dataset counts only the keys in the master's slots. */
   record LocalData(String masterId, boolean hasSlots, Dataset dataset, StreamTail tail) {
-    /** The cluster's table: what each finding of the {@link LostDataRule} means to a replica. */
+    /** Applies the {@link LostDataRule}. */
     Finding compare(MasterHistory master, MasterInfo info) {
       if (master.isReplica()) {
         return Finding.INCONCLUSIVE;
       }
-      LostDataRule.Finding found = LostDataRule.find(master.dataset(info.keys), dataset);
-      if (!tail.hasWritesAfter(found.sharedOffset())) {
-        return Finding.INTACT;
-      }
-      // An election would discard the writes of such a master for good.
-      boolean hasUnsavedWrites = master.offset() > found.sharedOffset() && !info.savesDiscarded;
       boolean isUnused = master.offset() == 0 && master.history().earlier().isEmpty();
       boolean isBlank = info.isMillrace && info.keys == 0 && isUnused;
-      return switch (found.relation()) {
-        case CONTINUES -> Finding.INTACT;
-        case OLDER, ANCESTOR ->
-            !found.isBehind()
-                ? Finding.DIVERGED
-                : hasUnsavedWrites ? Finding.EMPTIED : Finding.BEHIND;
-        case BRANCHED, SIBLING -> found.isBehind() ? Finding.EMPTIED : Finding.DIVERGED;
-        case UNRELATED ->
-            !found.hasFewKeys() ? Finding.INCONCLUSIVE : isBlank ? Finding.BLANK : Finding.EMPTIED;
+      return switch (LostDataRule.judge(
+          master.dataset(info.keys), info.start, dataset, tail::hasWritesAfter)) {
+        case INTACT -> Finding.INTACT;
+        case BEHIND -> Finding.BEHIND;
+        case DIVERGED -> Finding.DIVERGED;
+        case FOREIGN -> isBlank ? Finding.BLANK : Finding.FOREIGN;
+        case INCONCLUSIVE -> Finding.INCONCLUSIVE;
       };
     }
   }
 
   /** What the master's INFO says about its dataset. */
-  record MasterInfo(long keys, boolean isMillrace, boolean savesDiscarded, boolean isLoading) {
+  record MasterInfo(long keys, boolean isMillrace, Start start, boolean isLoading) {
     static MasterInfo parse(String info) {
       Matcher keys = KEYS.matcher(info);
       return new MasterInfo(
           keys.find() ? Long.parseLong(keys.group(1)) : 0,
           info.contains("\nmillrace_version:"),
-          SAVES.matcher(info).find(),
+          // The cluster bus does not show whether the previous process was a stock server.
+          Start.of(info, /* keepsIds= */ false),
           info.contains("\nloading:1"));
     }
   }
@@ -159,7 +152,7 @@ record MasterGuard(Cluster cluster, PluginContext server) implements MasterCheck
     if (history == null || info == null) {
       return Finding.INCONCLUSIVE;
     }
-    if (LostDataRule.find(history.dataset(info.keys), local.dataset).sharedOffset() <= 0
+    if (LostDataRule.sharedOffset(history.dataset(info.keys), local.dataset) <= 0
         && local.dataset.keys() > 0
         && executor.call(cluster.masterData()::mayHaveLeftShard)) {
       throw new IOException(

@@ -9,6 +9,7 @@ import dev.millrace.engine.cluster.state.MasterData.Finding;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.StreamTail;
 import dev.millrace.engine.promotion.LostDataRule.Dataset;
+import dev.millrace.engine.promotion.LostDataRule.Start;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
@@ -27,23 +28,25 @@ class MasterGuardTest {
 
   private Finding compare(ReplicationHistory master, long offset, long keys) {
     return held.compare(
-        new MasterHistory(master, 0, offset, false), new MasterInfo(keys, false, true, false));
+        new MasterHistory(master, 0, offset, false),
+        new MasterInfo(keys, false, Start.UNKNOWN, false));
   }
 
   @Test
   void shouldDetectAMasterThatRestartedEmpty() {
-    assertThat(compare(other, 0, 0)).isEqualTo(Finding.EMPTIED);
+    assertThat(compare(other, 0, 0)).isEqualTo(Finding.FOREIGN);
   }
 
   @Test
   void shouldDetectAMasterWithOlderDataRegardlessOfKeyCount() {
     assertThat(compare(ours, 10, 1)).isEqualTo(Finding.BEHIND);
     assertThat(compare(restarted, 900, 100)).isEqualTo(Finding.BEHIND);
-    assertThat(compare(restarted, 999, 500)).isEqualTo(Finding.BEHIND);
+    assertThat(compare(restarted, 900, 500)).isEqualTo(Finding.BEHIND);
   }
 
   @Test
   void shouldDetectThatARestartedMasterHasDiverged() {
+    assertThat(compare(restarted, 901, 1)).isEqualTo(Finding.DIVERGED);
     assertThat(compare(restarted, 1_000, 1)).isEqualTo(Finding.DIVERGED);
     assertThat(compare(restarted, 5_000, 1)).isEqualTo(Finding.DIVERGED);
   }
@@ -64,22 +67,20 @@ class MasterGuardTest {
   @Test
   void shouldNotReportDataLossIfOnlyPingsAreMissing() {
     MasterHistory master = new MasterHistory(restarted, 0, 900, false);
-    MasterInfo info = new MasterInfo(100, true, true, false);
+    MasterInfo info = new MasterInfo(100, true, Start.UNKNOWN, false);
 
     assertThat(holding(900).compare(master, info)).isEqualTo(Finding.INTACT);
     assertThat(holding(901).compare(master, info)).isEqualTo(Finding.BEHIND);
   }
 
   @Test
-  void aLowerOffsetAloneDoesNotReplaceAMasterThatWouldNotSaveItsNewWrites() {
-    MasterInfo stock = MasterInfo.parse("# Server\r\nredis_version:8\r\n");
-    MasterInfo saving = MasterInfo.parse("# Replication\r\nrepl_keep_replaced_datasets:3\r\n");
-    MasterHistory unchanged = new MasterHistory(restarted, 0, 900, false);
-    MasterHistory written = new MasterHistory(restarted, 0, 950, false);
+  void aMasterWithOlderDataIsReplacedOnlyIfItHasAcceptedNoWrite() {
+    MasterInfo unchanged = MasterInfo.parse("# Replication\r\nchanges_since_load:0\r\n");
+    MasterInfo written = MasterInfo.parse("# Replication\r\nchanges_since_load:1\r\n");
+    MasterHistory grown = new MasterHistory(restarted, 0, 950, false);
 
-    assertThat(held.compare(written, stock)).isEqualTo(Finding.EMPTIED);
-    assertThat(held.compare(written, saving)).isEqualTo(Finding.BEHIND);
-    assertThat(held.compare(unchanged, stock)).isEqualTo(Finding.BEHIND);
+    assertThat(held.compare(grown, unchanged)).isEqualTo(Finding.BEHIND);
+    assertThat(held.compare(grown, written)).isEqualTo(Finding.DIVERGED);
   }
 
   @Test
@@ -95,16 +96,16 @@ class MasterGuardTest {
     MasterInfo stock = MasterInfo.parse("# Server\r\nredis_version:8\r\nloading:0\r\n");
 
     assertThat(held.compare(fresh, millrace)).isEqualTo(Finding.BLANK);
-    assertThat(held.compare(fresh, stock)).isEqualTo(Finding.EMPTIED);
-    assertThat(held.compare(drained, millrace)).isEqualTo(Finding.EMPTIED);
-    assertThat(held.compare(fresh, new MasterInfo(1, true, true, false)))
-        .isEqualTo(Finding.EMPTIED);
+    assertThat(held.compare(fresh, stock)).isEqualTo(Finding.FOREIGN);
+    assertThat(held.compare(drained, millrace)).isEqualTo(Finding.FOREIGN);
+    assertThat(held.compare(fresh, new MasterInfo(1, true, Start.UNKNOWN, false)))
+        .isEqualTo(Finding.FOREIGN);
   }
 
   @Test
   void aLowerOffsetAloneDoesNotReplaceAMasterThatHasWritesFromBeforeItsRestart() {
     ReplicationHistory branched = restarted.fork(ReplicationId.random(random), 950);
 
-    assertThat(compare(branched, 950, 100)).isEqualTo(Finding.EMPTIED);
+    assertThat(compare(branched, 950, 100)).isEqualTo(Finding.FOREIGN);
   }
 }

@@ -37,6 +37,7 @@ public final class Call {
   private long changes;
   private boolean replaced;
   private long changesTotal;
+  private long changesAtLoad;
   private boolean isOnReplica;
 
   /**
@@ -469,5 +470,15 @@ public final class Call {
   /** The number of dataset changes since startup, for INFO's rdb_changes_since_last_save. */
   public long changesTotal() {
     return changesTotal;
+  }
+
+  /** Called when the start has loaded the dataset, which counts the commands of an AOF. */
+  public void datasetLoaded() {
+    changesAtLoad = changesTotal;
+  }
+
+  /** The part of {@link #changesTotal} that came after the load. */
+  public long changesSinceLoad() {
+    return changesTotal - changesAtLoad;
   }
 }

@@ -307,9 +307,9 @@ public final class DataAge {
   }
 
   /**
-   * Returns the (offset, time) samples needed to compute the data's age after a restart, or null on a
-   * master. The replica may restart at its applied, fsynced or received offset. So the
-   * result has one sample for each of these offsets, plus the newest sample.
+   * Returns the (offset, time) samples needed to compute the data's age after a restart, or null on
+   * a master. The replica may restart at its applied, fsynced or received offset. So the result has
+   * one sample for each of these offsets, plus the newest sample.
    */
   public @Nullable Saved toSave(long durableOffset) {
     List<Mark> marks =

@@ -1,7 +1,5 @@
 package dev.millrace.engine.following;
 
-import dev.millrace.engine.recovery.RdbHistory;
-import java.util.Map;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.admin.info.InfoSection;
@@ -62,6 +60,7 @@ import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.recovery.CommandTrial;
 import dev.millrace.engine.recovery.PluginCommands;
 import dev.millrace.engine.recovery.RdbAux;
+import dev.millrace.engine.recovery.RdbHistory;
 import dev.millrace.engine.replication.Failover;
 import dev.millrace.engine.replication.ReplicaLinks;
 import dev.millrace.engine.replication.ReplicasAtShutdown;
@@ -71,6 +70,7 @@ import dev.millrace.engine.snapshot.RdbHeader;
 import dev.millrace.engine.tracking.Tracking;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

@@ -72,6 +72,7 @@ final class MasterFacts {
     ageWatch.update();
     writeLink(out, settings.replicaof.value(), link);
     ageWatch.write(out);
+    out.field("replica_last_write_offset", stream.writesEnd());
     if (!version.isRedis70()) {
       link.history().write(out);
       out.field("replica_full_sync_buffer_size", link.streamAheadBytes());

@@ -142,7 +142,11 @@ final class AbsenceWatch {
 
   private ReplicasOnDisk.State state() {
     return new ReplicasOnDisk.State(
-        inherited.isOwnList(), replication.stockReplicas().remembersSentinel(tickMillis), absent.all(), replication.replicas().positions(), inherited.all());
+        inherited.isOwnList(),
+        replication.stockReplicas().remembersSentinel(tickMillis),
+        absent.all(),
+        replication.replicas().positions(),
+        inherited.all());
   }
 
   private boolean isCheckDue(long nowMillis) {

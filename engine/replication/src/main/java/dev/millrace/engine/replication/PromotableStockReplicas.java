@@ -99,7 +99,9 @@ final class PromotableStockReplicas {
         config.replication.replicaMaxStaleness.value() * 1000);
   }
 
-  /** Decides a PSYNC, and marks a replica that may replay old writes only for lack of a Sentinel. */
+  /**
+   * Decides a PSYNC, and marks a replica that may replay old writes only for lack of a Sentinel.
+   */
   ResyncDecision decide(Replica replica, ResyncRequest request, long nowMillis) {
     // The second PSYNC of a dual-channel sync belongs to a full sync.
     if (isCandidate(replica) && replica.channel() == null && isStale(request)) {

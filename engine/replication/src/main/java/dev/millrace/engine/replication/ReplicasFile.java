@@ -14,7 +14,8 @@ import java.util.function.UnaryOperator;
 
 /**
  * The file next to the AOF directory that persists replica positions across restarts. It exists
- * only while a replica is known, and is used for reporting, for the {@link Grace} period after a restart, and for {@link PromotableStockReplicas}.
+ * only while a replica is known, and is used for reporting, for the {@link Grace} period after a
+ * restart, and for {@link PromotableStockReplicas}.
  *
  * <pre>
  * millrace-replicas 1 master|replica [stock-sentinel]
@@ -40,7 +41,11 @@ final class ReplicasFile {
    *     false if it was itself a replica
    * @param hasStockSentinel whether a stock Sentinel watched it
    */
-  record Content(boolean wasMaster, boolean hasStockSentinel, List<AbsentReplica> replicas, List<KnownReplica> inherited) {
+  record Content(
+      boolean wasMaster,
+      boolean hasStockSentinel,
+      List<AbsentReplica> replicas,
+      List<KnownReplica> inherited) {
     static final Content EMPTY = new Content(false, false, List.of(), List.of());
 
     /** Converts between the monotonic clock and the file's Unix times. */
@@ -102,7 +107,8 @@ final class ReplicasFile {
         throw new IOException("line " + (i + 1) + " is corrupt", e);
       }
     }
-    return new Content(header.equals(MASTER_HEADER), first.endsWith(STOCK_SENTINEL), replicas, inherited);
+    return new Content(
+        header.equals(MASTER_HEADER), first.endsWith(STOCK_SENTINEL), replicas, inherited);
   }
 
   private static AbsentReplica parse(String[] fields) {

@@ -75,7 +75,13 @@ final class ReplicasOnDisk {
     try {
       ReplicasFile.Content found =
           file.read().shifted(clockMillis.getAsLong() - wallMillis.getAsLong());
-      saved = new State(found.wasMaster(), found.hasStockSentinel(), found.replicas(), List.of(), found.inherited());
+      saved =
+          new State(
+              found.wasMaster(),
+              found.hasStockSentinel(),
+              found.replicas(),
+              List.of(),
+              found.inherited());
       return found;
     } catch (IOException e) {
       LOG.warn(
@@ -131,7 +137,8 @@ final class ReplicasOnDisk {
         !now.absent().equals(saved.absent())
             || now.connected().size() != saved.connected().size()
             || !now.inheritedAddresses().equals(saved.inheritedAddresses())
-            || ((now.isMaster() != saved.isMaster() || now.hasStockSentinel() != saved.hasStockSentinel())
+            || ((now.isMaster() != saved.isMaster()
+                    || now.hasStockSentinel() != saved.hasStockSentinel())
                 && !(saved.absent().isEmpty() && saved.connected().isEmpty()))
             || (ageMillis >= progressMillis
                 && !withoutTimes(now.connected()).equals(withoutTimes(saved.connected())))
@@ -153,7 +160,8 @@ final class ReplicasOnDisk {
   private ReplicasFile.Content content() {
     List<AbsentReplica> all = new ArrayList<>(saved.absent());
     saved.connected().forEach(each -> all.add(each.afterCrash(changedMillis)));
-    return new ReplicasFile.Content(saved.isMaster(), saved.hasStockSentinel(), all, saved.inherited())
+    return new ReplicasFile.Content(
+            saved.isMaster(), saved.hasStockSentinel(), all, saved.inherited())
         .shifted(wallMillis.getAsLong() - clockMillis.getAsLong());
   }
 

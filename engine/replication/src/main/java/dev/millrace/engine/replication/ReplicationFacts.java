@@ -11,6 +11,8 @@ import dev.millrace.engine.admin.info.InfoSection;
 import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.admin.info.ReplicaLine;
 import dev.millrace.engine.admin.info.ReplicationStatus;
+import dev.millrace.engine.command.Call;
+import dev.millrace.engine.core.Core;
 import dev.millrace.engine.persistence.WriteTimes;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,6 +35,7 @@ final class ReplicationFacts implements ReplicationStatus {
   private final InfoSection.Fields master;
   private final WriteTimes times;
   private final LongSupplier clockMillis;
+  private final Call call;
 
   ReplicationFacts(
       ReplicaLinks replication,
@@ -43,7 +46,7 @@ final class ReplicationFacts implements ReplicationStatus {
       Role role,
       InfoSection.Fields master,
       WriteTimes times,
-      LongSupplier clockMillis) {
+      Core core) {
     this.times = times;
     this.replication = replication;
     this.absences = absences;
@@ -52,7 +55,8 @@ final class ReplicationFacts implements ReplicationStatus {
     this.minReplicas = minReplicas;
     this.role = role;
     this.master = master;
-    this.clockMillis = clockMillis;
+    this.clockMillis = core.clock();
+    this.call = core.dataset().call;
   }
 
   @Override
@@ -155,6 +159,7 @@ final class ReplicationFacts implements ReplicationStatus {
   public void writeAofFields(InfoWriter out) {
     ReplicationCounters sent = replication.counters();
     out.field(ReplicationStatus.IDS_FIELD, 1 + replication.history().earlier().size());
+    out.field("changes_since_load", call.changesSinceLoad());
     SegmentedLog open = replication.segments();
     if (open != null) {
       OffsetRange held = open.held();

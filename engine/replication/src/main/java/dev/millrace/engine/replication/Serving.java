@@ -140,6 +140,7 @@ public final class Serving implements AutoCloseable {
   /** Called once the dataset is loaded and replicas can be served. */
   public void loaded() {
     core.clock().refresh();
+    core.dataset().call.datasetLoaded();
     absences.loaded(core.clock().getAsLong());
     // So that the age of the first writes is known too.
     lags.tick(core.clock().getAsLong());
@@ -254,7 +255,7 @@ public final class Serving implements AutoCloseable {
             role,
             replicaFields,
             storage.writeTimes(),
-            core.clock());
+            core);
     return new ReplicationInfo(facts, core.config().replication).section();
   }
 

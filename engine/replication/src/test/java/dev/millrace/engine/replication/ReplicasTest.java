@@ -141,7 +141,8 @@ class ReplicasTest {
 
     assertThat(inherited.claims(nowMillis + 60_000, 60_000)).hasSize(1);
     assertThat(inherited.claims(nowMillis + 70_000, 60_000)).isEmpty();
-    inherited.restore(new ReplicasFile.Content(false, false, List.of(), inherited.all()), 100, 2_000_000);
+    inherited.restore(
+        new ReplicasFile.Content(false, false, List.of(), inherited.all()), 100, 2_000_000);
     assertThat(inherited.claims(2_060_000, 60_000)).hasSize(1);
   }
 

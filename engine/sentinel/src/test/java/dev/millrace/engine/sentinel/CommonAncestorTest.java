@@ -19,10 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * A server that was seeded from an old dump of the master, and has written since, takes its
- * address.
- */
+/** A server starts at the master's address from an old dump of the master. */
 @Tag("slow")
 class CommonAncestorTest {
   private static final Duration LIMIT = Duration.ofSeconds(90);
@@ -70,6 +67,33 @@ class CommonAncestorTest {
               LIMIT,
               () -> isLinkUp(loser) && loser.call("EXISTS", discarded).equals(new Reply.Number(0)));
           assertThat(savedDataset(loser)).contains(discarded);
+        });
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void l5_aMasterThatReturnsFromItsOwnDumpIsReplacedOnlyIfItHasLostAWrite(boolean losesAWrite) {
+    World.run(
+        Long.getLong("millrace.seed", 1),
+        world -> {
+          Service master = started(world, "master", Mode.STANDALONE, WITHOUT_AOF);
+          String address = master.host.address() + " " + Host.PORT;
+          Service replica = started(world, "replica", Mode.STANDALONE, "replicaof " + address);
+          world.await("the sync", LIMIT, () -> isLinkUp(replica));
+          started(world, "sentinel", Mode.SENTINEL, "sentinel monitor main " + address + " 1");
+          master.call("SET", "ancestor", "1");
+          master.call("SAVE");
+          if (losesAWrite) {
+            master.call("SET", "production", "1");
+          }
+          world.sleep(Duration.ofSeconds(12));
+
+          restart(world, master);
+
+          Service follower = losesAWrite ? master : replica;
+          world.sleep(Duration.ofSeconds(30));
+          assertThat(isLinkUp(follower)).isTrue();
+          assertThat(follower.call("DBSIZE")).isEqualTo(new Reply.Number(losesAWrite ? 2 : 1));
         });
   }
 

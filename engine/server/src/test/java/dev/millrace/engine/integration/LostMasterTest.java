@@ -114,6 +114,59 @@ class LostMasterTest {
     }
   }
 
+  /** Restarts the master from a dump that lacks the last write, and has a key that then expires. */
+  private void restartWithOlderData(int priority) {
+    master = SimulatedServer.start("appendonly no");
+    replica = SimulatedServer.start(master.replicaOf(), "replica-priority " + priority);
+    replica.awaitLink();
+    master.client().text("SET", "expiring", 1, "EX", 5);
+    master.client().text("SAVE");
+    master.client().text("SET", "confirmed", 1);
+    replica.awaitEqual(master);
+    replica.client().text("MILLRACE", "GUARD", 600_000);
+    loseData();
+  }
+
+  private boolean hasConfirmedWrite() {
+    return replica.client().text("EXISTS", "confirmed").equals("1");
+  }
+
+  @Simulated
+  @Test
+  void l5_aReplicaWaitsWhileItHasAllWritesOfAMasterWithOlderData() {
+    restartWithOlderData(100);
+    master.client().text("PUBLISH", "__sentinel__:hello", "hello");
+    sleepMillis(30_000);
+    assertThat(downReason()).contains("restarted with older data", "waiting for a Sentinel");
+    assertThat(hasConfirmedWrite()).isTrue();
+
+    master.client().text("SET", "newer", 1);
+    sleepMillis(5_000);
+    assertThat(hasConfirmedWrite()).isFalse();
+  }
+
+  @Simulated
+  @Test
+  void aWriteOfTheMasterLeavesAFailoverThatMayHaveBegunTenSeconds() {
+    restartWithOlderData(100);
+    eventually(() -> downReason().contains("waiting for a Sentinel"));
+    master.client().text("SET", "newer", 1);
+    sleepMillis(8_000);
+    assertThat(hasConfirmedWrite()).isTrue();
+
+    sleepMillis(7_000);
+    assertThat(hasConfirmedWrite()).isFalse();
+  }
+
+  @Simulated
+  @Test
+  void aReplicaThatCannotBePromotedFollowsAMasterWithOlderData() {
+    restartWithOlderData(0);
+    sleepMillis(5_000);
+
+    assertThat(hasConfirmedWrite()).isFalse();
+  }
+
   /** Returns the directive that defines the user. */
   private String useReplicationUser(String permissions) {
     String rules = "repl on >secret " + permissions;

@@ -3,13 +3,13 @@ package dev.millrace.engine.integration;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.engine.testing.Traffic;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that a stock replica does not replay old writes where a failover could promote it. */
 class PromotableStockReplicaTest {

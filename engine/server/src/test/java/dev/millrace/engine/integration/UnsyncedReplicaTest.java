@@ -120,7 +120,9 @@ class UnsyncedReplicaTest {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica = replicaWithKeys(master, AOF);
     master.routeTo(replica).stall();
-    master.client().text("FAILOVER", "TO", replica.address(), replica.port(), "FORCE", "TIMEOUT", 10);
+    master
+        .client()
+        .text("FAILOVER", "TO", replica.address(), replica.port(), "FORCE", "TIMEOUT", 10);
     eventually(() -> master.infoField("replication", "role").equals("slave"));
     assertPromotable(master);
 

@@ -16,9 +16,9 @@ import org.slf4j.LoggerFactory;
  * failover discarded the extra writes, and the replica must roll back. Otherwise the master lost
  * them in a restart, and the replica must keep them.
  *
- * <p>If the master has another history and few keys, it may have lost its data, or its clients may
- * have deleted keys while this replica was away. Only a replica that has missed almost none of its
- * writes can tell, so only such a replica replaces it (law L5).
+ * <p>If the master has another history, it may have lost its data, or its clients may have deleted
+ * keys while this replica was away. Only a replica that has missed almost none of its writes can
+ * tell, so only such a replica replaces it (law L5).
  *
  * <p>Owned by: executor thread.
  */
@@ -31,18 +31,12 @@ public final class MasterData {
     INTACT,
     /** Nothing shows a loss, and nothing rules it out. */
     INCONCLUSIVE,
-    /** The master has the same replication history as this replica, but a smaller offset. */
+    /** This replica has all of the master's writes, and more. */
     BEHIND,
-    /**
-     * The master lost its latest writes and then accepted new ones. Its offset has passed this
-     * replica's, but the data differs.
-     */
+    /** The master lost its latest writes and then accepted new ones. */
     DIVERGED,
-    /**
-     * The master may have restarted without its data: it has an unrelated replication history and
-     * few keys, or is behind this replica and has writes that an election must not simply discard.
-     */
-    EMPTIED,
+    /** The master seems to have restarted without its data, or with another dataset. */
+    FOREIGN,
     /**
      * The master is a Millrace that has started without any data and has accepted no write. It
      * would report if it had run without this replica.
@@ -50,7 +44,7 @@ public final class MasterData {
     BLANK;
 
     private boolean suggestsEmptyRestart() {
-      return this == EMPTIED || this == BLANK;
+      return this == FOREIGN || this == BLANK;
     }
   }
 
@@ -252,7 +246,7 @@ public final class MasterData {
     return switch (finding) {
       case INTACT, INCONCLUSIVE -> false;
       case BEHIND, DIVERGED -> isInSyncedEpoch();
-      case EMPTIED, BLANK -> standing != Standing.ABSENT || isInSyncedEpoch();
+      case FOREIGN, BLANK -> standing != Standing.ABSENT || isInSyncedEpoch();
     };
   }
 
@@ -384,7 +378,7 @@ public final class MasterData {
     }
     return isWitness()
         ? "has restarted without its data"
-        : "has less data and another replication history, so it has either lost data or accepted"
+        : "has another replication history, so it has either lost data or accepted"
             + " writes that this replica has missed";
   }
 

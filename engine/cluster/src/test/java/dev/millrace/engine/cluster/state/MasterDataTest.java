@@ -72,7 +72,7 @@ class MasterDataTest {
 
     assertThat(data.checked(voter.id(), Finding.BEHIND)).isFalse();
     assertThat(member.restarted().masterData.checked(voter.id(), Finding.BEHIND)).isFalse();
-    assertThat(member.restarted().masterData.checked(voter.id(), Finding.EMPTIED)).isFalse();
+    assertThat(member.restarted().masterData.checked(voter.id(), Finding.FOREIGN)).isFalse();
   }
 
   @Test
@@ -131,7 +131,7 @@ class MasterDataTest {
     assertThat(data.checked(master.id(), Finding.BEHIND)).isTrue();
     assertThat(data.checked(master.id(), Finding.INTACT)).isFalse();
 
-    assertThat(data.checked(master.id(), Finding.EMPTIED)).isTrue();
+    assertThat(data.checked(master.id(), Finding.FOREIGN)).isTrue();
     assertThat(data.checked(master.id(), Finding.INCONCLUSIVE)).isTrue();
     assertThat(data.checked(master.id(), Finding.INTACT)).isFalse();
   }

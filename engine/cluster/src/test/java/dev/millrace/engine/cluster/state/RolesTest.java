@@ -99,14 +99,14 @@ class RolesTest {
     Member replica = new Member("a");
     Node master = replica.master("b", 1, 1);
     replica.roles.follow(master);
-    assertThat(replica.known.masterData.checked(master.id(), Finding.EMPTIED))
+    assertThat(replica.known.masterData.checked(master.id(), Finding.FOREIGN))
         .as("before the first sync")
         .isFalse();
     replica.roles.checkMaster();
     replica.known.masterData.downtime().onAnyPacket(replica.world.now());
     replica.known.masterData.downtime().onTick(replica.world.now());
     replica.known.masterData.onState(false);
-    assertThat(replica.known.masterData.checked(master.id(), Finding.EMPTIED)).isTrue();
+    assertThat(replica.known.masterData.checked(master.id(), Finding.FOREIGN)).isTrue();
     assertThat(replica.known.masterData.checked(master.id(), Finding.INCONCLUSIVE)).isTrue();
     replica.candidacy.advance();
     replica.world.advance(1_000);

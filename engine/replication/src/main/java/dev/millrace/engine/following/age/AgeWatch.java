@@ -1,12 +1,12 @@
 package dev.millrace.engine.following.age;
 
-import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.backlog.Cooldown;
 import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.CatchUp;
 import dev.millrace.engine.core.DataAge;
+import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.following.link.LinkEnds;
 import dev.millrace.engine.following.link.MasterLink;
@@ -98,7 +98,11 @@ public final class AgeWatch implements Periodic, AutoCloseable {
       age.restore(saved);
     }
     // The file may have outlived its AOF, or a promotion.
-    if (storage.store().position().history().covers(saved.id(), storage.store().stream().offset())) {
+    if (storage
+        .store()
+        .position()
+        .history()
+        .covers(saved.id(), storage.store().stream().offset())) {
       condition.synced();
     }
   }

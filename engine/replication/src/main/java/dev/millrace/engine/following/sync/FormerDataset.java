@@ -15,6 +15,7 @@ import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.promotion.LostDataRule;
+import dev.millrace.engine.promotion.LostDataRule.Verdict;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -86,8 +87,14 @@ public final class FormerDataset {
     Local local = executor.call(this::local);
     return local.isProtected
         && local.tail.hasWritesAfter(
-            LostDataRule.find(master.dataset(LostDataRule.UNKNOWN_KEYS), local.dataset)
-                .sharedOffset());
+            LostDataRule.sharedOffset(master.dataset(LostDataRule.UNKNOWN_KEYS), local.dataset));
+  }
+
+  /** Compares the master with this dataset. Key counts play no part, before its dataset arrives. */
+  Verdict judge(MasterHistory master, LostDataRule.Start start) throws InterruptedException {
+    Local local = executor.call(this::local);
+    return LostDataRule.judge(
+        master.dataset(local.dataset.keys()), start, local.dataset, local.tail::hasWritesAfter);
   }
 
   private Local local() {

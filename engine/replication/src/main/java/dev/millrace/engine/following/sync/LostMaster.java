@@ -8,23 +8,24 @@ import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.persistence.StreamStore;
 import dev.millrace.engine.promotion.LostDataRule;
 import dev.millrace.engine.promotion.LostDataRule.Dataset;
-import dev.millrace.engine.promotion.LostDataRule.Finding;
-import dev.millrace.engine.promotion.LostDataRule.Relation;
+import dev.millrace.engine.promotion.LostDataRule.Start;
+import dev.millrace.engine.promotion.LostDataRule.Verdict;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Protects a replica's data when its master restarts without it. A sync would erase the replica's
- * data too. So if a Sentinel is connected, the replica refuses the sync for a while, to give the
- * Sentinel time to fail over. It never refuses a master that has all of its writes, or one that an
- * explicit REPLICAOF has named.
+ * Protects a replica's data when its master restarts without it, or with a part of it. A sync would
+ * erase the replica's data too. So if a Sentinel is connected, the replica refuses the sync for a
+ * while, to give the Sentinel time to fail over. It never refuses a master that has all of its
+ * writes, or one that an explicit REPLICAOF has named.
  *
  * <p>Owned by: executor thread.
  */
 public final class LostMaster {
   private static final String ANOTHER_DATASET =
       "the master restarted without its data, or another server has its address";
+  private static final String OLDER_DATASET = "the master restarted with older data";
 
   private record Refusal(MasterLink link, String reason, long sinceNanos) {
     /** A link outlives its connections, and each outage gets its own wait. */
@@ -59,35 +60,31 @@ public final class LostMaster {
     failoverWaitMillis = millis;
   }
 
-  /**
-   * Returns the reason for not sending PSYNC, or null. A refusal of the master's dataset lasts, so
-   * that the dataset is not downloaded again during the wait.
-   *
-   * @param master null if it reveals nothing before PSYNC
-   * @param keepsIds whether the master would have kept its replication IDs through a restart
-   */
+  /** Whether a Sentinel is watching, and the link has lost a master that it had reached. */
+  boolean mayWait(MasterLink from) {
+    boolean mayWait = sentinel != 0 && clients.byId(sentinel) != null && from.wasLost();
+    if (!mayWait || (refusal != null && !refusal.isOfCurrentOutage(from))) {
+      refusal = null;
+    }
+    return mayWait;
+  }
+
+  /** Returns the reason for not sending PSYNC, or null. */
   @Nullable String refusalOfMaster(
-      MasterLink from, @Nullable MasterHistory master, boolean keepsIds) {
-    if (master == null) {
-      return lastingReason(from);
-    }
-    Relation relation = find(master, LostDataRule.UNKNOWN_KEYS).relation();
-    if (relation == Relation.CONTINUES || keyspace.size() == 0) {
-      return null;
-    }
+      MasterLink from, MasterHistory master, Verdict verdict, boolean isPromotable) {
     // After a longer outage, our own master may have branched, and no Sentinel will act.
     boolean isPrompt = !master.isReplica() && from.history().outageMillis() < failoverWaitMillis;
-    boolean isAnother =
-        switch (relation) {
-          case CONTINUES, OLDER -> false;
-          case ANCESTOR, UNRELATED -> keepsIds;
-          case BRANCHED -> isPrompt;
-          case SIBLING -> keepsIds || isPrompt;
-        };
-    if (isAnother) {
-      refuse(from, ANOTHER_DATASET + " (its replication history: " + relation + ")");
+    if (verdict == Verdict.BEHIND && isPrompt && isPromotable) {
+      refuse(from, OLDER_DATASET);
+    } else if (verdict == Verdict.FOREIGN && (isPrompt || isUnrelated(master))) {
+      refuse(from, ANOTHER_DATASET);
     }
-    return lastingReason(from);
+    return switch (verdict) {
+      case INTACT -> null;
+      case DIVERGED ->
+          lastingReason(from, Math.min(failoverWaitMillis, LostDataRule.FAILOVER_MILLIS));
+      case BEHIND, FOREIGN, INCONCLUSIVE -> lastingReason(from);
+    };
   }
 
   /**
@@ -96,8 +93,9 @@ public final class LostMaster {
    * @param keys number of keys in that dataset
    */
   @Nullable String refusalOfDataset(MasterLink from, MasterHistory master, long keys) {
-    Finding found = find(master, keys);
-    if (found.relation() == Relation.CONTINUES || !found.hasFewKeys()) {
+    if (!isUnrelated(master)
+        || LostDataRule.judge(master.dataset(keys), Start.UNKNOWN, own(), _ -> true)
+            != Verdict.FOREIGN) {
       return null;
     }
     refuse(
@@ -107,9 +105,12 @@ public final class LostMaster {
     return lastingReason(from);
   }
 
-  private Finding find(MasterHistory master, long keys) {
-    Dataset own = new Dataset(store.position().history(), store.stream().offset(), keyspace.size());
-    return LostDataRule.find(master.dataset(keys), own);
+  private boolean isUnrelated(MasterHistory master) {
+    return LostDataRule.sharedOffset(master.dataset(LostDataRule.UNKNOWN_KEYS), own()) < 0;
+  }
+
+  private Dataset own() {
+    return new Dataset(store.position().history(), store.stream().offset(), keyspace.size());
   }
 
   private void refuse(MasterLink from, String reason) {
@@ -118,14 +119,17 @@ public final class LostMaster {
     }
   }
 
-  private @Nullable String lastingReason(MasterLink from) {
-    boolean isWatched = sentinel != 0 && clients.byId(sentinel) != null;
-    if (refusal == null || !refusal.isOfCurrentOutage(from) || !from.wasLost() || !isWatched) {
-      refusal = null;
+  /** A refusal lasts, so that the master's dataset is not downloaded again during the wait. */
+  @Nullable String lastingReason(MasterLink from) {
+    return lastingReason(from, failoverWaitMillis);
+  }
+
+  private @Nullable String lastingReason(MasterLink from, long limitMillis) {
+    if (!mayWait(from) || refusal == null) {
       return null;
     }
     long waitedMillis = TimeUnit.NANOSECONDS.toMillis(clockNanos.getAsLong() - refusal.sinceNanos);
-    return waitedMillis < failoverWaitMillis
+    return waitedMillis < limitMillis
         ? refusal.reason + "; waiting for a Sentinel to fail over"
         : null;
   }

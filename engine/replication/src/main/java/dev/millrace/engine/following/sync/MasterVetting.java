@@ -11,6 +11,8 @@ import dev.millrace.engine.following.link.PositionQuery;
 import dev.millrace.engine.following.link.StockMaster;
 import dev.millrace.engine.keyspace.SourceFacts;
 import dev.millrace.engine.pipeline.ExecutorCalls;
+import dev.millrace.engine.promotion.LostDataRule.Start;
+import dev.millrace.engine.promotion.LostDataRule.Verdict;
 import dev.millrace.engine.value.ModuleTypes;
 import java.io.IOException;
 import java.util.function.Supplier;
@@ -27,6 +29,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class MasterVetting {
   private static final Logger LOG = LoggerFactory.getLogger(MasterVetting.class);
+  private static final int INFO_BYTES_MAX = 1 << 20;
 
   /**
    * What one handshake revealed about the master.
@@ -107,23 +110,40 @@ public final class MasterVetting {
       latest = findings;
     }
     if (!isLoading) {
-      refuseIfFailoverExpected(findings, history == null ? sampled : history);
+      refuseIfFailoverExpected(findings, history == null ? sampled : history, connection);
     }
     return history;
   }
 
-  private void refuseIfFailoverExpected(Findings findings, @Nullable MasterHistory master)
+  private void refuseIfFailoverExpected(
+      Findings findings, @Nullable MasterHistory master, MasterConnection connection)
+      throws IOException, InterruptedException {
+    MasterLink link = findings.link;
+    if (!executor.call(() -> lostMaster.mayWait(link))) {
+      return;
+    }
+    String refusal;
+    if (master == null) {
+      refusal = executor.call(() -> lostMaster.lastingReason(link));
+    } else {
+      Verdict verdict = judge(findings, master, connection);
+      boolean isPromotable = config.replication.replicaPriority.value() > 0;
+      refusal =
+          executor.call(() -> lostMaster.refusalOfMaster(link, master, verdict, isPromotable));
+    }
+    if (refusal != null) {
+      throw new IOException(refusal);
+    }
+  }
+
+  private Verdict judge(Findings findings, MasterHistory master, MasterConnection connection)
       throws IOException, InterruptedException {
     // Redis and Valkey lose their IDs even when they restart from an AOF, and so does a Millrace
     // that takes over their files.
     Findings before = accepted;
-    boolean keepsIds =
-        findings.history != null && findings.isMillrace && before != null && before.isMillrace;
-    String refusal =
-        executor.call(() -> lostMaster.refusalOfMaster(findings.link, master, keepsIds));
-    if (refusal != null) {
-      throw new IOException(refusal);
-    }
+    boolean keepsIds = findings.isMillrace && before != null && before.isMillrace;
+    String info = findings.history == null ? null : connection.requestText(INFO_BYTES_MAX, "INFO");
+    return former.judge(master, info == null ? Start.UNKNOWN : Start.of(info, keepsIds));
   }
 
   /**

@@ -8,6 +8,7 @@ import java.util.Map;
  * @param host the host of the replica's master; empty if never reported
  * @param priority 0 if even a forced failover must not choose the replica
  * @param offset the replication offset that the replica has applied
+ * @param writesEnd an offset after which it has received no write
  * @param isAnnounced whether clients may be given the replica's address
  * @param isStuck whether the replica has stopped at a command that it cannot execute
  * @param age whether the replica knows how old its data is
@@ -22,6 +23,7 @@ record Following(
     boolean isLinkUp,
     int priority,
     long offset,
+    long writesEnd,
     boolean isAnnounced,
     boolean isStuck,
     Age age,
@@ -47,7 +49,8 @@ record Following(
 
   /** The defaults until a replica's first report. */
   static final Following UNKNOWN =
-      new Following("", 0, false, 100, 0, true, false, Age.UNKNOWN, -1, true, false, false);
+      new Following(
+          "", 0, false, 100, 0, Long.MAX_VALUE, true, false, Age.UNKNOWN, -1, true, false, false);
 
   private static final String UNSYNCED_PRIORITY = "replica_priority_after_sync";
 
@@ -59,13 +62,14 @@ record Following(
         fields.getOrDefault("master_link_status", before.isLinkUp ? "up" : "").equals("up"),
         (int) number(fields, UNSYNCED_PRIORITY, number(fields, "slave_priority", before.priority)),
         number(fields, "slave_repl_offset", before.offset),
+        number(fields, "replica_last_write_offset", Long.MAX_VALUE),
         number(fields, "replica_announced", before.isAnnounced ? 1 : 0) != 0,
         fields.containsKey("repl_stuck"),
         age(fields),
         number(fields, "master_data_age_ms", -1),
         !fields.containsKey("replica_write_obstacle"),
         "0".equals(fields.get("master_link_was_up")),
- fields.containsKey(UNSYNCED_PRIORITY));
+        fields.containsKey(UNSYNCED_PRIORITY));
   }
 
   private static Age age(Map<String, String> fields) {

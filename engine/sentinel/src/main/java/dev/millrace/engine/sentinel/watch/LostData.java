@@ -2,21 +2,24 @@ package dev.millrace.engine.sentinel.watch;
 
 import dev.millrace.engine.promotion.LostDataRule;
 import dev.millrace.engine.promotion.LostDataRule.Dataset;
-import dev.millrace.engine.promotion.LostDataRule.Finding;
+import dev.millrace.engine.promotion.LostDataRule.Start;
+import dev.millrace.engine.promotion.LostDataRule.Verdict;
 import dev.millrace.engine.sentinel.watch.World.Level;
 
 /**
- * Detects a master that has restarted without its data, or was replaced by another server. Such a
- * master is treated as down and failed over at once, before its replicas sync with it and lose
- * their data too.
+ * Detects a master that has restarted without its data or with older data, or was replaced by
+ * another server. Such a master is treated as down and failed over at once, before its replicas
+ * sync with it and lose their data too.
  */
 final class LostData {
   private final Clock clock;
   private final Events events;
+  private final ReplicaChoice choice;
 
   LostData(Clock clock, Events events) {
     this.clock = clock;
     this.events = events;
+    this.choice = new ReplicaChoice(clock);
   }
 
   /** Whether a replica still holds data that this master has lost. */
@@ -28,9 +31,9 @@ final class LostData {
     boolean isInWindow =
         !master.settings.allowsEmptyMaster
             && clock.since(restart.at()) <= master.settings.failoverTimeout;
-    if (isInWindow && master.replicas.stream().anyMatch(one -> hasMore(one, master, restart))) {
-      if (!restart.lostData()) {
-        master.restart = new Restart(restart.before(), restart.at(), true);
+    if (isInWindow && master.replicas.stream().anyMatch(one -> mustTakeOver(one, restart))) {
+      if (!restart.hasLostData()) {
+        master.restart = new Restart(restart.before(), restart.at(), clock.now());
         events.emit(Level.WARNING, "+master-lost-data", master);
       }
       return true;
@@ -42,29 +45,51 @@ final class LostData {
     return false;
   }
 
-  /** Sentinel's table: for which findings of the {@link LostDataRule} it replaces the master. */
-  private static boolean hasMore(Replica replica, Master master, Restart restart) {
+  private boolean mustTakeOver(Replica replica, Restart restart) {
+    return switch (judge(replica, restart)) {
+      case INTACT, INCONCLUSIVE -> false;
+      case BEHIND -> isSuccessor(replica, restart);
+      case DIVERGED ->
+          restart.hasLostData()
+              && clock.since(restart.lostAt()) < LostDataRule.FAILOVER_MILLIS
+              && isSuccessor(replica, restart);
+      case FOREIGN -> true;
+    };
+  }
+
+  /** A replica that has restarted too may have been restored with its master, on purpose. */
+  private boolean isSuccessor(Replica replica, Restart restart) {
+    InfoReport report = replica.report;
+    boolean hasRestarted = report.following().wasNeverLinked() || report.linkDownMillis() < 0;
+    return replica.reportedAt >= restart.at() && !hasRestarted && choice.isPromotable(replica);
+  }
+
+  /** Whether the replica has writes that its master has lost in the restart. */
+  static boolean hasLostWrites(Replica replica, Restart restart) {
+    Verdict verdict = judge(replica, restart);
+    return verdict != Verdict.INTACT && verdict != Verdict.INCONCLUSIVE;
+  }
+
+  private static Verdict judge(Replica replica, Restart restart) {
+    Master master = replica.master();
     InfoReport own = replica.report;
     InfoReport before = restart.before();
     InfoReport now = master.report;
     // Only what the replica has from the master's previous process can have been lost.
     long held = own.history().commonWith(before.history());
     if (replica.isDown || !own.history().isKnown() || held <= 0) {
-      return false;
+      return Verdict.INCONCLUSIVE;
     }
     // A replica that is behind still has keys that the master had deleted before its restart.
     boolean isBehind = held < before.history().offset() && before.keys() >= 0;
     long keys = isBehind ? Math.min(before.keys(), own.keys()) : own.keys();
-    Dataset restarted = new Dataset(now.ids(), now.history().offset(), now.keys());
-    Finding found = LostDataRule.find(restarted, new Dataset(own.ids(), held, keys));
     // Redis and Valkey with an AOF keep their data through a restart, but drop their IDs.
     boolean keepsIds =
         !now.origin().mayHaveLostIds() || (now.isMillrace() && master.lastRecognized.isMillrace());
-    return switch (found.relation()) {
-      case CONTINUES -> false;
-      case OLDER -> found.hasFewKeys();
-      case ANCESTOR, BRANCHED, SIBLING -> found.hasFewKeys() || own.keys() > 0;
-      case UNRELATED -> found.hasFewKeys() || (own.keys() > 0 && keepsIds);
-    };
+    return LostDataRule.judge(
+        new Dataset(now.ids(), now.history().offset(), now.keys()),
+        Start.of(now.text(), keepsIds),
+        new Dataset(own.ids(), held, keys),
+        offset -> offset < own.following().writesEnd());
   }
 }

@@ -13,9 +13,10 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the replica to promote. Replicas that share the master's replication history come first.
- * Ties are broken by lowest priority number, highest applied offset, highest fsynced offset, and
- * smallest run ID. A stale replica is selected only at an operator's request.
+ * Selects the replica to promote. Replicas with writes that the master has lost come first, and
+ * then those that share its replication history. Ties are broken by lowest priority number, highest
+ * applied offset, highest fsynced offset, and smallest run ID. A stale replica is selected only at
+ * an operator's request.
  */
 final class ReplicaChoice {
   private static final int MAX_MISSED_PINGS = 5;
@@ -42,7 +43,19 @@ final class ReplicaChoice {
       candidates = candidates(master, Kind.FORCED);
     }
     History history = history(master, candidates);
-    return candidates.stream().min(order(history)).orElse(null);
+    return candidates.stream()
+        .min(lostWritesFirst(master.restart).thenComparing(order(history)))
+        .orElse(null);
+  }
+
+  /** Whether an automatic failover could choose this replica. */
+  boolean isPromotable(Replica replica) {
+    return candidates(replica.master(), Kind.AUTOMATIC).contains(replica);
+  }
+
+  private static Comparator<Replica> lostWritesFirst(@Nullable Restart restart) {
+    return comparing(replica ->
+        restart == null || !restart.hasLostData() || !LostData.hasLostWrites(replica, restart));
   }
 
   private List<Replica> candidates(Master master, Kind kind) {

@@ -99,7 +99,9 @@ final class ReplicaFitness {
       case FORMER_MASTER -> true;
       case FOLLOWED_MASTER -> false;
       case UNKNOWN ->
-          master.lineage.isCurrentKnown() && !hasLostItsLink && !hasFollowedOnlyPredecessor(replica);
+          master.lineage.isCurrentKnown()
+              && !hasLostItsLink
+              && !hasFollowedOnlyPredecessor(replica);
     };
   }
 

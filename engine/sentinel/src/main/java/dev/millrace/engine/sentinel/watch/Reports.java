@@ -86,7 +86,7 @@ final class Reports {
       if (server instanceof Master master) {
         Restart pending = master.restart;
         InfoReport held = pending == null ? before : pending.before();
-        master.restart = new Restart(held, clock.now(), false);
+        master.restart = new Restart(held, clock.now(), Clock.NEVER);
         boolean isLimited = master.settings.rebootDownAfter != 0;
         master.rebootingSince = isLimited ? clock.now() : Clock.NEVER;
       }

@@ -4,6 +4,10 @@ package dev.millrace.engine.sentinel.watch;
  * A restart of a master.
  *
  * @param before its last report before the restart
- * @param lostData whether it was found to have lost much of its data
+ * @param lostAt when it was found to have lost data; {@link Clock#NEVER} until then
  */
-record Restart(InfoReport before, long at, boolean lostData) {}
+record Restart(InfoReport before, long at, long lostAt) {
+  boolean hasLostData() {
+    return lostAt != Clock.NEVER;
+  }
+}

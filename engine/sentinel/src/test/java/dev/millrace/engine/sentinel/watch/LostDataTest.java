@@ -6,6 +6,8 @@ import dev.millrace.engine.client.Reply;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that Sentinel replaces a master that restarted without its data, before a full sync can
@@ -225,6 +227,82 @@ class LostDataTest {
     world.advance(2_000);
 
     assertThat(world.events).contains(LOST);
+  }
+
+  /** Restarts the master from offset 500 of the replicas' 1,000, with as many keys. */
+  private void restoreOlderData(int changes) {
+    String keys = "# Keyspace\r\ndb0:keys=1000\r\n";
+    full.extraInfo += keys;
+    emptied.extraInfo += keys;
+    master.extraInfo = olderData(changes) + keys;
+    restartMaster("b".repeat(40), 5_000);
+  }
+
+  private static String olderData(int changes) {
+    return "master_replid2:%s second_repl_offset:501 changes_since_load:%d "
+        .formatted("a".repeat(40), changes)
+        .replace(" ", "\r\n");
+  }
+
+  @Test
+  void l5_shouldReplaceAMasterWithOlderDataByAReplicaThatHasTheLostWrites() {
+    emptied.offset = 400;
+    emptied.extraInfo = "slave_priority:1\r\n";
+    restoreOlderData(0);
+    world.advance(3_000);
+
+    assertThat(world.events).contains(LOST);
+    assertThat(full.received).contains("SLAVEOF NO ONE");
+  }
+
+  @Test
+  void shouldKeepAMasterWithOlderDataThatHasAcceptedAWriteHoweverFewKeysItHas() {
+    restoreOlderData(1);
+    master.extraInfo = olderData(1) + "# Keyspace\r\ndb0:keys=1\r\n";
+    world.advance(20_000);
+
+    assertThat(world.events).containsExactly("+reboot master m 10.0.0.1 6379");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "slave_priority:0",
+        "master_link_down_since_seconds:9999",
+        "replica_last_write_offset:500",
+        "master_link_was_up:0",
+        "master_link_down_since_seconds:-1"
+      })
+  void shouldKeepAMasterWithOlderDataIfTheReplicasAreUnfitHaveOnlyPingsOrHaveRestarted(
+      String field) {
+    full.extraInfo = field + "\r\n";
+    emptied.extraInfo = full.extraInfo;
+    restoreOlderData(0);
+    world.advance(20_000);
+
+    assertThat(world.events).containsExactly("+reboot master m 10.0.0.1 6379");
+  }
+
+  @Test
+  void aWriteShouldCallOffTheReplacementOfAMasterWithOlderDataOnlyAfterTenSeconds() {
+    world.call("set", "m", "quorum", "2");
+    restoreOlderData(0);
+    world.advance(3_000);
+    master.extraInfo = olderData(1);
+    world.advance(6_000);
+    assertThat(world.events).contains(SDOWN).doesNotContain("-sdown master m 10.0.0.1 6379");
+
+    world.advance(5_000);
+    assertThat(world.events).contains("-sdown master m 10.0.0.1 6379");
+  }
+
+  @Test
+  void theAllowEmptyMasterOptionShouldKeepAMasterThatWasRestoredOnPurpose() {
+    world.call("set", "m", "allow-empty-master", "yes");
+    restoreOlderData(0);
+    world.advance(20_000);
+
+    assertThat(world.events).doesNotContain(LOST);
   }
 
   @Test
