@@ -237,27 +237,12 @@ class EmptiedMasterTest {
   }
 
   @Test
-  void l5_aMasterWithOlderDataSavesItsNewWritesWhenAReplicaThatWasAwayReplacesIt() {
+  void l5_aReplicaThatWasAwayDoesNotReplaceAMasterThatHasWrittenLessThanItLost() {
     play(
         3,
         3,
         shard -> {
           shard.restartMasterFromAnOlderDumpWhileReplicaIsAway();
-          shard.comeBack(Absence.STOPPED);
-
-          shard.assertReplicaTakesOver();
-          assertThat(shard.logOfMaster).anyMatch(line -> line.contains("the 31 keys"));
-        });
-  }
-
-  @Test
-  void l5_aReplicaThatWasAwayDoesNotReplaceAMasterThatLikeRedisWouldNotSaveItsNewWrites() {
-    play(
-        3,
-        3,
-        shard -> {
-          shard.restartMasterFromAnOlderDumpWhileReplicaIsAway();
-          shard.order(shard.master, "CONFIG SET repl-keep-replaced-datasets 0");
           shard.comeBack(Absence.STOPPED);
 
           shard.assertReplicaWaitsForTheOperator();
