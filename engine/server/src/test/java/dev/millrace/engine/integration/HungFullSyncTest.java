@@ -49,7 +49,7 @@ class HungFullSyncTest {
 
   @Simulated
   @Test
-  void sentinelCanPromoteAReplicaDuringAHungSync() {
+  void sentinelCanForceThePromotionOfAReplicaDuringAHungSync() {
     try (SimulatedServer master = master();
         SimulatedServer replica = replica()) {
       RespClient client = replica.client();
@@ -58,7 +58,7 @@ class HungFullSyncTest {
       hangWhile("async_loading", master, replica);
 
       assertThat(client.text("GET", "old")).isEqualTo("data");
-      assertThat(replica.info("replication")).containsEntry("slave_priority", "100");
+      assertThat(replica.info("replication")).containsEntry("replica_priority_after_sync", "100");
       client.text("MULTI");
       client.text("SLAVEOF", "NO", "ONE");
       client.call("CONFIG", "REWRITE");

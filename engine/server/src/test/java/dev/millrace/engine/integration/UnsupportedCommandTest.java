@@ -351,7 +351,8 @@ class UnsupportedCommandTest {
         assertThat(priorityOf(next)).isEqualTo(100);
 
         promoted.beginToFollow(SimulatedServer.NOWHERE);
-        assertThat(priorityOf(promoted)).isEqualTo(100);
+        assertThat(promoted.infoNumber("replication", "replica_priority_after_sync"))
+            .isEqualTo(100);
       }
     }
   }

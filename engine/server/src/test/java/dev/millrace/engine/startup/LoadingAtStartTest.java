@@ -46,7 +46,8 @@ class LoadingAtStartTest {
       assertThat(client.text("INFO"))
           .contains("\nloading:1\r", "\nrole:slave\r", "\nmaster_port:" + absent + "\r")
           .contains("\nmaster_link_status:down\r", "\nmaster_link_down_since_seconds:-1\r")
-          .contains("\nslave_priority:0\r", "\nlog_covers_replicas:");
+          .contains("\nslave_priority:0\r", "\nreplica_priority_after_sync:0\r")
+          .contains("\nlog_covers_replicas:");
       assertThat(client.text("ROLE")).contains("slave", "127.0.0.1", "connect");
       assertThat(client.text("HELLO")).contains("replica");
       assertThat(client.wire("SET", "key:1", "x")).startsWith("-READONLY");
@@ -57,7 +58,8 @@ class LoadingAtStartTest {
 
       client.text("CONFIG", "SET", "replica-serve-stale-data", "yes", "key-load-delay", "0");
       starting.started.get(10, TimeUnit.SECONDS);
-      assertThat(client.text("INFO")).contains("\nrole:slave\r", "\nslave_priority:100\r");
+      assertThat(client.text("INFO"))
+          .contains("\nrole:slave\r", "\nreplica_priority_after_sync:100\r");
       assertThat(client.text("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
       assertThat(client.text("INFO")).contains("\nrole:master\r");
     } finally {
