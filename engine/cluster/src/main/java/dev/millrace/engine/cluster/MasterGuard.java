@@ -41,12 +41,15 @@ record MasterGuard(Cluster cluster, PluginContext server) implements MasterCheck
       }
       boolean isUnused = master.offset() == 0 && master.history().earlier().isEmpty();
       boolean isBlank = info.isMillrace && info.keys == 0 && isUnused;
-      return switch (LostDataRule.judge(
-          master.dataset(info.keys), info.start, dataset, tail::hasWritesAfter)) {
+      Dataset theirs = master.dataset(info.keys);
+      // A cluster can wait for the operator, so no election discards what its own clients wrote.
+      boolean hasNewWrites =
+          LostDataRule.sharedOffset(theirs, dataset) >= 0 && !info.start.isUnchanged();
+      return switch (LostDataRule.judge(theirs, info.start, dataset, tail::hasWritesAfter)) {
         case INTACT -> Finding.INTACT;
         case BEHIND -> Finding.BEHIND;
         case DIVERGED -> Finding.DIVERGED;
-        case FOREIGN -> isBlank ? Finding.BLANK : Finding.FOREIGN;
+        case FOREIGN -> isBlank ? Finding.BLANK : hasNewWrites ? Finding.DIVERGED : Finding.FOREIGN;
         case INCONCLUSIVE -> Finding.INCONCLUSIVE;
       };
     }

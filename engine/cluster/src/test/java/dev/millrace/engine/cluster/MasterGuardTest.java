@@ -106,6 +106,17 @@ class MasterGuardTest {
   void aLowerOffsetAloneDoesNotReplaceAMasterThatHasWritesFromBeforeItsRestart() {
     ReplicationHistory branched = restarted.fork(ReplicationId.random(random), 950);
 
-    assertThat(compare(branched, 950, 100)).isEqualTo(Finding.FOREIGN);
+    MasterInfo unchanged = new MasterInfo(100, true, new Start(true, false), false);
+
+    assertThat(held.compare(new MasterHistory(branched, 0, 950, false), unchanged))
+        .isEqualTo(Finding.FOREIGN);
+  }
+
+  @Test
+  void aMasterOfTheSameHistoryThatHasAcceptedWritesIsNeverReplacedAutomatically() {
+    ReplicationHistory branched = restarted.fork(ReplicationId.random(random), 950);
+
+    assertThat(compare(branched, 960, 100)).isEqualTo(Finding.DIVERGED);
+    assertThat(compare(branched, 5_000, 100)).isEqualTo(Finding.DIVERGED);
   }
 }

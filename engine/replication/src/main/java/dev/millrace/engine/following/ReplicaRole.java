@@ -209,7 +209,11 @@ final class ReplicaRole implements Role {
 
   @Override
   public void keepData(Client sentinel, long millis) {
-    lostMaster.watchedBy(sentinel, millis);
+    lostMaster.watchedBy(sentinel, millis, this::isPromotable);
+  }
+
+  private boolean isPromotable() {
+    return settings.replicaPriority.value() > 0 && content() == Content.COMPLETE;
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.millrace.engine.replication;
 
 import dev.millrace.aof.resync.ResyncDecision;
+import dev.millrace.aof.resync.ResyncDecision.Outcome;
 import dev.millrace.aof.resync.ResyncPolicy;
 import dev.millrace.aof.resync.ResyncRequest;
 import dev.millrace.backlog.Cooldown;
@@ -120,7 +121,7 @@ final class PromotableStockReplicas {
    * @param reconnect the request that it would send then
    */
   boolean mustDisconnect(Replica replica, ResyncRequest reconnect, long nowMillis) {
-    replica.replaysOldWrites(isStale(reconnect));
+    replica.replaysOldWrites(decideCautiously(reconnect).outcome() == Outcome.FULL);
     if (!replica.replaysOldWrites() || !includes(replica, nowMillis)) {
       return false;
     }

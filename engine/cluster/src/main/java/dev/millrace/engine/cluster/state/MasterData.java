@@ -193,7 +193,7 @@ public final class MasterData {
    * master fails, an election would make the choice that is the operator's.
    */
   boolean awaitsOperator() {
-    return finding.suggestsEmptyRestart() && !isWitness() && isLostByMaster();
+    return isLostByMaster() && !mustReplaceMaster();
   }
 
   /** Whether this replica should take over although its master is up. */

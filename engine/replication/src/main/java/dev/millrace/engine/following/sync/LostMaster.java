@@ -11,6 +11,7 @@ import dev.millrace.engine.promotion.LostDataRule.Dataset;
 import dev.millrace.engine.promotion.LostDataRule.Start;
 import dev.millrace.engine.promotion.LostDataRule.Verdict;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +41,7 @@ public final class LostMaster {
   private final LongSupplier clockNanos;
   private long sentinel;
   private long failoverWaitMillis;
+  private BooleanSupplier isPromotable = () -> false;
   private @Nullable Refusal refusal;
 
   public LostMaster(
@@ -55,7 +57,8 @@ public final class LostMaster {
    * replica waits up to {@code millis} for a failover. It waits only as long as that Sentinel stays
    * connected.
    */
-  public void watchedBy(Client client, long millis) {
+  public void watchedBy(Client client, long millis, BooleanSupplier isPromotable) {
+    this.isPromotable = isPromotable;
     sentinel = client.id();
     failoverWaitMillis = millis;
   }
@@ -70,19 +73,19 @@ public final class LostMaster {
   }
 
   /** Returns the reason for not sending PSYNC, or null. */
-  @Nullable String refusalOfMaster(
-      MasterLink from, MasterHistory master, Verdict verdict, boolean isPromotable) {
+  @Nullable String refusalOfMaster(MasterLink from, MasterHistory master, Verdict verdict) {
     // After a longer outage, our own master may have branched, and no Sentinel will act.
     boolean isPrompt = !master.isReplica() && from.history().outageMillis() < failoverWaitMillis;
-    if (verdict == Verdict.BEHIND && isPrompt && isPromotable) {
+    if (verdict == Verdict.BEHIND && isPrompt && isPromotable.getAsBoolean()) {
       refuse(from, OLDER_DATASET);
     } else if (verdict == Verdict.FOREIGN && (isPrompt || isUnrelated(master))) {
       refuse(from, ANOTHER_DATASET);
     }
     return switch (verdict) {
       case INTACT -> null;
+      // The Sentinels' time begins later, and an election that they win must find the data.
       case DIVERGED ->
-          lastingReason(from, Math.min(failoverWaitMillis, LostDataRule.FAILOVER_MILLIS));
+          lastingReason(from, Math.min(failoverWaitMillis, 2 * LostDataRule.FAILOVER_MILLIS));
       case BEHIND, FOREIGN, INCONCLUSIVE -> lastingReason(from);
     };
   }

@@ -127,9 +127,7 @@ public final class MasterVetting {
       refusal = executor.call(() -> lostMaster.lastingReason(link));
     } else {
       Verdict verdict = judge(findings, master, connection);
-      boolean isPromotable = config.replication.replicaPriority.value() > 0;
-      refusal =
-          executor.call(() -> lostMaster.refusalOfMaster(link, master, verdict, isPromotable));
+      refusal = executor.call(() -> lostMaster.refusalOfMaster(link, master, verdict));
     }
     if (refusal != null) {
       throw new IOException(refusal);

@@ -100,9 +100,21 @@ final class ReplicaFitness {
       case FOLLOWED_MASTER -> false;
       case UNKNOWN ->
           master.lineage.isCurrentKnown()
-              && !hasLostItsLink
-              && !hasFollowedOnlyPredecessor(replica);
+              ? !hasLostItsLink && !hasFollowedOnlyPredecessor(replica)
+              : hasNoRecordOfASync(report);
     };
+  }
+
+  /**
+   * For the rolling upgrade from 0.10.0, whose replicas do not report whether they have synced. One
+   * with an AOF remembers the age of its data, until it becomes a master.
+   */
+  private static boolean hasNoRecordOfASync(InfoReport report) {
+    Following following = report.following();
+    return following.writesEnd() == Long.MAX_VALUE
+        && following.wasNeverLinked()
+        && following.ageMillis() < 0
+        && report.durableOffset() > 0;
   }
 
   /**
