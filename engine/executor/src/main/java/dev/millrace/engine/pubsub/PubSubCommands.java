@@ -6,8 +6,8 @@ import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.HelpText;
+import dev.millrace.engine.keyspace.RecentChanges;
 import dev.millrace.engine.memory.HeapShare;
-import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
@@ -116,9 +116,14 @@ public final class PubSubCommands implements CommandGroup {
     call.reply().integer(receivers);
   }
 
-  /** A message may announce what its sender has just written or read, also in a script. */
+  /**
+   * A message may announce what its sender has just written or read, or what the rest of its script
+   * or transaction writes.
+   */
   private static long knownOffset(Call call) {
-    return Objects.requireNonNullElse(call.current(), call.client()).unsent().knownOffset();
+    return call.client().isExecuting() || call.client().runsScript()
+        ? RecentChanges.UNSETTLED
+        : call.client().unsent().knownOffset();
   }
 
   /** The messages of a whole outage would disconnect every subscriber that reads more slowly. */

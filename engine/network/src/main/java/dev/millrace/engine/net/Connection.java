@@ -339,13 +339,16 @@ public final class Connection implements ReplySink {
   }
 
   private void hold(ReplyBuffer reply, long offset, boolean followsWrite) {
-    reply.awaitedOffset(offset);
+    HeldReplies queues = Objects.requireNonNull(heldIn);
+    // A write must not overtake this connection's read, which may wait behind those of others.
+    boolean followsRead = followsWrite && !isBehindWrite && hasHeldReplies();
+    reply.awaitedOffset(followsRead ? Math.max(offset, queues.readsEnd()) : offset);
     repliesHeld.incrementAndGet();
     isBehindWrite = followsWrite;
     if (followsWrite) {
-      Objects.requireNonNull(heldIn).addWrite(reply);
+      queues.addWrite(reply);
     } else {
-      Objects.requireNonNull(heldIn).addRead(reply);
+      queues.addRead(reply);
     }
   }
 

@@ -42,6 +42,8 @@ public final class HeldReplies {
   private final AtomicInteger requests = new AtomicInteger();
   private final List<LoopMailbox> toWake = new ArrayList<>();
 
+  private long readsEnd;
+
   /** Creates empty queues. The arguments are called on any thread. */
   public HeldReplies(LongSupplier reachedOffset, ReadRule readRule, LongSupplier nanoTime) {
     this.reachedOffset = reachedOffset;
@@ -55,7 +57,13 @@ public final class HeldReplies {
 
   void addRead(ReplyBuffer reply) {
     reply.heldSinceNanos(nanoTime.getAsLong());
+    readsEnd = Math.max(reads.isEmpty() ? 0 : readsEnd, reply.awaitedOffset());
     reads.add(reply);
+  }
+
+  /** An offset at which all reads that are held may leave. Executor thread only. */
+  long readsEnd() {
+    return readsEnd;
   }
 
   public boolean isEmpty() {

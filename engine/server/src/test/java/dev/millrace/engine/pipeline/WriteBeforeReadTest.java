@@ -157,6 +157,8 @@ class WriteBeforeReadTest {
         "SET k after",
         "SET new v;PUBLISH channel message",
         "MULTI;SET new v;PUBLISH channel message;EXEC",
+        "MULTI;PUBLISH channel message;SET new v;EXEC",
+        "EVAL \"redis.call('publish', 'channel', 'm') redis.call('set', 'new', 'v')\" 0",
         "EVAL \"redis.call('set', 'new', 'v') redis.call('publish', 'channel', 'm')\" 0"
       })
   @Simulated
