@@ -102,13 +102,24 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     this.defaultUser = new AclUser(DEFAULT, false);
     users.put(DEFAULT, defaultUser);
     defaultUser.copyFrom(undeclaredDefault());
+    applyRequirepassIfOpen(defaultUser);
   }
 
-  /** The user {@code default} if no file defines it: all permissions, and {@code requirepass}. */
+  /**
+   * Gives {@code requirepass} to a user {@code default} that needs no password. In Redis the line
+   * {@code user default on nopass}, which CONFIG REWRITE and ACL SAVE write, would cancel it.
+   */
+  private void applyRequirepassIfOpen(AclUser user) {
+    if (user.noPassword) {
+      setPassword(user, requirepass.bytes());
+    }
+  }
+
+  /** The user {@code default} if no file defines it: all permissions, and no password. */
   private AclUser undeclaredDefault() {
     AclUser user = new AclUser(DEFAULT, true);
     user.enabled = true;
-    setPassword(user, requirepass.bytes());
+    user.noPassword = true;
     user.sanitizing = rules.sanitizingOfNewUsers();
     user.root.allKeys = true;
     user.root.commands.setAll(true, commands.all());
@@ -466,6 +477,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
    */
   public void configure(List<List<String>> lines) throws AclException {
     new UserLines(rules, commands.version()).parseConfiguration(lines).forEach(this::put);
+    applyRequirepassIfOpen(defaultUser);
     users.forEach((name, user) -> configuredRules.put(name, text.of(user)));
     authListener.run();
   }
@@ -493,7 +505,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     try {
       Map<String, AclUser> loaded =
           new UserLines(rules, commands.version()).parseFile(content, file);
-      loaded.putIfAbsent(DEFAULT, undeclaredDefault());
+      applyRequirepassIfOpen(loaded.computeIfAbsent(DEFAULT, _ -> undeclaredDefault()));
       replaceUsers(loaded, caller);
     } finally {
       freeUnusedPatterns();

@@ -132,7 +132,8 @@ final class Authorities {
           Stream.concat(all.keySet().stream(), isListedCa ? Stream.empty() : sent.stream())
               .filter(each -> !path.contains(each) && hasSigned(each, last))
               .min(
-                  Comparator.comparing((X509Certificate each) -> !Validity.isValid(each, now))
+                  Comparator.comparing((X509Certificate each) -> !all.containsKey(each))
+                      .thenComparing(each -> !Validity.isValid(each, now))
                       .thenComparing(each -> !endsPath(each, purpose)));
       if (issuer.isEmpty() || path.size() == PATH_LENGTH_MAX) {
         throw untrusted(path, "add the root above '%s' to the CA file");

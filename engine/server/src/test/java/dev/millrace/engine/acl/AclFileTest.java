@@ -193,6 +193,20 @@ class AclFileTest {
     }
   }
 
+  @Test
+  void requirepassShouldApplyToADefaultUserThatWasSavedWithoutAPassword() throws Exception {
+    String file = aclFile("user default on nopass ~* +@all\n").toString();
+    try (InProcessServer server =
+        InProcessServer.start("--aclfile", file, "--requirepass", "one")) {
+      assertDemands(server, "one");
+    }
+    try (InProcessServer server =
+        InProcessServer.start(
+            "--requirepass", "one", "--user", "default", "on", "nopass", "~*", "+@all")) {
+      assertDemands(server, "one");
+    }
+  }
+
   private static void assertDemands(InProcessServer server, String password) {
     RespClient client = server.connect();
     assertThat(client.wire("FLUSHALL")).startsWith("-NOAUTH");
