@@ -1,6 +1,7 @@
 package dev.millrace.engine.pubsub;
 
 import dev.millrace.engine.command.Call;
+import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandHandler;
@@ -8,6 +9,7 @@ import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.HelpText;
 import dev.millrace.engine.keyspace.RecentChanges;
 import dev.millrace.engine.memory.HeapShare;
+import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
@@ -121,9 +123,10 @@ public final class PubSubCommands implements CommandGroup {
    * or transaction writes.
    */
   private static long knownOffset(Call call) {
-    return call.client().isExecuting() || call.client().runsScript()
+    Client sender = Objects.requireNonNullElse(call.current(), call.client());
+    return sender.isExecuting() || sender.runsScript()
         ? RecentChanges.UNSETTLED
-        : call.client().unsent().knownOffset();
+        : sender.unsent().knownOffset();
   }
 
   /** The messages of a whole outage would disconnect every subscriber that reads more slowly. */
