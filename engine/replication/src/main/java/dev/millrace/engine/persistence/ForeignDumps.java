@@ -9,6 +9,7 @@ import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.Release;
 import dev.millrace.engine.recovery.RdbAux;
+import dev.millrace.engine.recovery.RdbHistory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -117,17 +118,21 @@ public final class ForeignDumps {
     return hasDump;
   }
 
-  /** Warns of a foreign RDB file when the start loads an AOF with the given base. */
-  public void warnIfForeign(@Nullable Path base) throws IOException {
+  /**
+   * Warns of a foreign RDB file when the start loads an AOF with the given base and history. A dump
+   * with writes that the AOF has lost counts as foreign, so that no save overwrites them.
+   */
+  public void warnIfForeign(@Nullable Path base, ReplicationHistory history) throws IOException {
     Path file = config.persistence.rdbFile();
     Map<String, String> aux = auxOf(file);
-    if (!hasData(file) || (aux != null && isLatestAtStart(file, aux, base))) {
+    boolean hasLostWrites = aux != null && hasWritesAfter(history, aux);
+    if (!hasData(file) || (aux != null && !hasLostWrites && isLatestAtStart(file, aux, base))) {
       own(file);
       return;
     }
     hasDump = true;
     latestFile = file;
-    latest = note.read(file).stream().findFirst().orElse(DumpIdentity.NONE);
+    latest = note.read(file).stream().findFirst().filter(_ -> !hasLostWrites).orElse(DumpIdentity.NONE);
     LOG.warn(
         "{} was not loaded: the dataset comes from the AOF. To load that file instead, stop the"
             + " server with SHUTDOWN NOSAVE, move {} away and start again. A save first renames"
@@ -136,6 +141,12 @@ public final class ForeignDumps {
         config.persistence.logDirectory(),
         file.getFileName(),
         SUFFIX);
+  }
+
+  private static boolean hasWritesAfter(ReplicationHistory history, Map<String, String> aux) {
+    RdbHistory saved = RdbHistory.of(aux);
+    long shared = saved == null ? -1 : history.validUpTo(saved.history().id());
+    return saved != null && shared >= 0 && shared < saved.writesEnd(aux);
   }
 
   private boolean isLatestAtStart(Path file, Map<String, String> aux, @Nullable Path base) {

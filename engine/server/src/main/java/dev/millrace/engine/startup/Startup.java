@@ -205,7 +205,7 @@ public record Startup(
     }
     if (redisLog != null || (log != null && !isEmpty(log))) {
       dumps.warnIfForeign(
-          log == null || log.bases().isEmpty() ? null : log.bases().getFirst().path());
+          log == null || log.bases().isEmpty() ? null : log.bases().getFirst().path(), history);
     } else {
       dumps.own(file);
       warnOfArchives(file);

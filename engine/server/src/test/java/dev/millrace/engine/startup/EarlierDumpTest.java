@@ -187,6 +187,26 @@ class EarlierDumpTest {
 
   @Test
   @Simulated
+  void theLatestDumpShouldBeKeptIfTheAofHasLostItsWrites() throws IOException {
+    SimulatedServer server = SimulatedServer.start("appendfsync no");
+    run(server, "SET k fsynced");
+    server.stop();
+    server.restart();
+    String aof = server.logDirectory().toString();
+    Path segment = server.logDirectory().resolve(server.disk.list(aof).lastKey());
+    byte[] fsynced = Files.readAllBytes(segment);
+    String complete = saved(server);
+    server.kill();
+    Files.write(segment, fsynced);
+    server.restart();
+    server.kill();
+    server.restart();
+
+    assertNamesAndKeeps(server, complete);
+  }
+
+  @Test
+  @Simulated
   void aDumpWithWritesThatTheAofLacksShouldBeLoaded() throws IOException {
     SimulatedServer server = SimulatedServer.start("appendonly yes", "save \"\"");
     saved(server);
