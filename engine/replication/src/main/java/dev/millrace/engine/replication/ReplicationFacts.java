@@ -12,7 +12,7 @@ import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.admin.info.ReplicaLine;
 import dev.millrace.engine.admin.info.ReplicationStatus;
 import dev.millrace.engine.command.Call;
-import dev.millrace.engine.core.Core;
+import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.persistence.WriteTimes;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,7 +46,7 @@ final class ReplicationFacts implements ReplicationStatus {
       Role role,
       InfoSection.Fields master,
       WriteTimes times,
-      Core core) {
+      Dataset dataset) {
     this.times = times;
     this.replication = replication;
     this.absences = absences;
@@ -55,8 +55,8 @@ final class ReplicationFacts implements ReplicationStatus {
     this.minReplicas = minReplicas;
     this.role = role;
     this.master = master;
-    this.clockMillis = core.clock();
-    this.call = core.dataset().call;
+    this.clockMillis = dataset.clock;
+    this.call = dataset.call;
   }
 
   @Override

@@ -255,7 +255,7 @@ public final class Serving implements AutoCloseable {
             role,
             replicaFields,
             storage.writeTimes(),
-            core);
+            core.dataset());
     return new ReplicationInfo(facts, core.config().replication).section();
   }
 

@@ -147,11 +147,11 @@ class LostMasterTest {
 
   @Simulated
   @Test
-  void aWriteOfTheMasterLeavesAFailoverThatMayHaveBegunTenSeconds() {
+  void aWriteOfTheMasterLeavesAFailoverThatMayHaveBegunTwentySeconds() {
     restartWithOlderData(100);
     eventually(() -> downReason().contains("waiting for a Sentinel"));
     master.client().text("SET", "newer", 1);
-    sleepMillis(8_000);
+    sleepMillis(18_000);
     assertThat(hasConfirmedWrite()).isTrue();
 
     sleepMillis(7_000);
