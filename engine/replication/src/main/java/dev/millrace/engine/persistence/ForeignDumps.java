@@ -132,7 +132,8 @@ public final class ForeignDumps {
     }
     hasDump = true;
     latestFile = file;
-    latest = note.read(file).stream().findFirst().filter(_ -> !hasLostWrites).orElse(DumpIdentity.NONE);
+    latest =
+        note.read(file).stream().findFirst().filter(_ -> !hasLostWrites).orElse(DumpIdentity.NONE);
     LOG.warn(
         "{} was not loaded: the dataset comes from the AOF. To load that file instead, stop the"
             + " server with SHUTDOWN NOSAVE, move {} away and start again. A save first renames"
