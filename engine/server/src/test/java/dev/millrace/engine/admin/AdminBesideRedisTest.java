@@ -475,7 +475,8 @@ class AdminBesideRedisTest {
   }
 
   private static String object(String reply) {
-    return reply.replaceAll("at:0x[0-9a-f]+", "").replaceAll("lru:[0-9]+", "");
+    // The idle time is 1 if a second has ended since the SET.
+    return reply.replaceAll("at:0x[0-9a-f]+|lru:[0-9]+|lru_seconds_idle:[01]\\b", "");
   }
 
   @Test
