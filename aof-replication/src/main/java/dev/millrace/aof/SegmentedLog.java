@@ -35,6 +35,7 @@ import dev.millrace.aof.read.SegmentReplay;
 import dev.millrace.aof.read.SegmentSource;
 import dev.millrace.aof.retention.LogRetention;
 import dev.millrace.aof.start.LogCut;
+import dev.millrace.aof.start.LogGap;
 import dev.millrace.aof.start.LogRecovery;
 import dev.millrace.aof.start.LogStart;
 import dev.millrace.aof.start.RecoveryOptions;
@@ -154,6 +155,19 @@ public final class SegmentedLog implements AutoCloseable {
   /** The offset range that can be served from disk. Any thread. */
   public OffsetRange held() {
     return catalog.held();
+  }
+
+  /**
+   * The parts of the stream that a replica has yet to fetch, oldest first. Nothing before the last
+   * of them is {@link #held}. Any thread.
+   */
+  public List<OffsetRange> gaps() {
+    return catalog.gaps();
+  }
+
+  /** The offset from which the AOF would be held without its {@link #gaps}. Any thread. */
+  public long oldestOffset() {
+    return catalog.oldestOffset();
   }
 
   /** Start offset of the open segment, used by the executor to decide when to roll. Any thread. */
@@ -328,9 +342,9 @@ public final class SegmentedLog implements AutoCloseable {
     return SegmentExport.offerBefore(catalog, end);
   }
 
-  /** Pins what {@link #offerBefore} describes; null if there is nothing. */
-  public @Nullable SegmentExport openExport(long end) {
-    return SegmentExport.open(catalog, checks, end);
+  /** Pins what {@link #offerBefore} describes, but nothing before {@code from}; null if none. */
+  public @Nullable SegmentExport openExport(long from, long end) {
+    return SegmentExport.open(catalog, checks, from, end);
   }
 
   /**
@@ -363,6 +377,15 @@ public final class SegmentedLog implements AutoCloseable {
     if (!draft.isRenewal()) {
       checks.forgetDoubtsFrom(0);
     }
+  }
+
+  /**
+   * Continues the AOF at a later base of its own history, and leaves a gap before that ({@link
+   * LogGap}). The journal must have ended its last segment and stopped, and no {@link Pin} may be
+   * open.
+   */
+  public void continueAt(BaseDraft draft, ReplicationHistory history) throws IOException {
+    catalog.replace(before -> LogGap.open(catalog, before, draft.finish(), history));
   }
 
   /** Closes the ledger. The journal must have stopped. */

@@ -14,6 +14,7 @@ import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.integrity.LogDamagedException;
 import dev.millrace.aof.ledger.RetentionLimit;
+import dev.millrace.aof.read.SegmentPiece;
 import dev.millrace.aof.retention.Claim;
 import dev.millrace.backlog.Check;
 import java.io.IOException;
@@ -70,23 +71,28 @@ class SegmentImportTest {
   }
 
   private void fetchOne(SegmentImport target, int checksumError) throws IOException {
-    try (SegmentExport export = Check.present(master.log.openExport(target.end()), "an export")) {
+    try (SegmentExport export =
+        Check.present(master.log.openExport(target.gapStart(), target.end()), "an export")) {
       long read;
       do {
         read = export.verifyStep();
       } while (read > 0);
       AtomicLong position = new AtomicLong();
-      target
-          .receive(
+      try (SegmentImport.Received received =
+          target.receive(
               export.offer(),
               export.crc32c() + checksumError,
               bytesMax -> {
                 ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(bytesMax, 1000));
-                assertThat(export.content().file().readFully(bytes, position.get())).isTrue();
+                SegmentPiece content = export.content();
+                assertThat(content.file().readFully(bytes, content.filePosition() + position.get()))
+                    .isTrue();
                 position.addAndGet(bytes.position());
                 return bytes.flip();
-              })
-          .run();
+              })) {
+        received.store();
+        received.add();
+      }
     }
   }
 
@@ -158,7 +164,7 @@ class SegmentImportTest {
             SegmentedLog found =
                 LogFixture.open(disk, ledger.afterPowerCut(random), LogFixture.OPTIONS);
             assertThat(found.writtenOffset()).isEqualTo(stream.end());
-            assertThat(disk.files()).doesNotContain(TemporaryNames.FETCHING);
+            assertThat(disk.files()).doesNotContainAnyElementsOf(TemporaryNames.FETCHING);
             assertHoldsTheStream(found);
             starts.add(found.held().start());
           }
@@ -176,7 +182,7 @@ class SegmentImportTest {
     }
 
     assertThat(log.held().start()).isEqualTo(stream.end());
-    assertThat(store.files()).doesNotContain(TemporaryNames.FETCHING);
+    assertThat(store.files()).doesNotContainAnyElementsOf(TemporaryNames.FETCHING);
   }
 
   @Test
@@ -194,7 +200,7 @@ class SegmentImportTest {
     try (SegmentImport target = newImport()) {
       fullSyncAt(stream.end());
 
-      assertThatThrownBy(() -> fetchOne(target, 0)).hasMessageContaining("no longer begins");
+      assertThatThrownBy(() -> fetchOne(target, 0)).hasMessageContaining("has been replaced");
     }
   }
 

@@ -136,9 +136,9 @@ class TransferEndsTest {
 
   @Test
   void aFetchWhoseConnectionHasClosedShouldEndBeforeItsFirstTurn() {
-    SegmentExport export = Objects.requireNonNull(log.openExport(1));
+    SegmentExport export = Objects.requireNonNull(log.openExport(0, 1));
 
-    new SegmentTransfer(new Fetcher(), log, export, 1, threads, counters).start(null);
+    new SegmentTransfer(new Fetcher(), log, export, 1, null, threads, counters).start(null);
 
     assertThat(events).containsExactly("the connection is closed");
   }

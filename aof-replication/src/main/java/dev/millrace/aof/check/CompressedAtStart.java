@@ -114,12 +114,12 @@ public final class CompressedAtStart {
   }
 
   /**
-   * Deletes the compressed segments before {@code offset}, which is where the contiguous part of
-   * the AOF starts. The server does not track them, so they would otherwise stay on disk forever.
+   * Deletes the compressed segments that are no part of the chain. The server does not track them,
+   * so they would otherwise stay on disk forever.
    */
-  public void removeBefore(long offset) throws IOException {
+  public void removeOmittedBy(SegmentChain chain) throws IOException {
     for (SegmentName name : older.keySet().stream().sorted().toList()) {
-      if (name.startOffset() < offset) {
+      if (chain.omits(name)) {
         remove(name, "is not contiguous with the AOF");
       }
     }

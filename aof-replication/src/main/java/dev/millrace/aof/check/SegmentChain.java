@@ -5,6 +5,7 @@ import dev.millrace.aof.directory.LogFiles;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.GapName;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.ShellWord;
@@ -12,6 +13,7 @@ import dev.millrace.aof.integrity.LogDamagedException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A directory's segments as a contiguous chain: each ends where the next begins (law L2).
  *
- * @param older the contiguous segments before {@code from}, retained for replicas
+ * @param older the segments and marked gaps that lead up to {@code from}
  * @param needed the segments that a restart needs; never empty, and the last is open
  * @param from offset at which replay starts: the base snapshot's offset, or 0 without a base
  */
@@ -28,12 +30,24 @@ public record SegmentChain(List<Link> older, List<Link> needed, long from) {
    * A segment and its end offset, derived from the file length.
    *
    * @param end replication offset just past its last byte
+   * @param isGap whether it is no segment, but stands for what a {@link GapName} marks
    */
-  public record Link(SegmentName name, long end) {}
+  public record Link(SegmentName name, long end, boolean isGap) {
+    public Link(SegmentName name, long end) {
+      this(name, end, false);
+    }
+  }
 
-  /** The offset of the oldest segment. */
-  public long start() {
-    return older.isEmpty() ? from : older.getFirst().name().startOffset();
+  /** Whether this segment is older than the base, and no part of the chain. */
+  public boolean omits(SegmentName name) {
+    return name.startOffset() < from
+        && older.stream().noneMatch(link -> !link.isGap() && link.name().equals(name));
+  }
+
+  /** Whether the chain has no gap that begins at this marker. */
+  public boolean omits(GapName gap) {
+    return older.stream()
+        .noneMatch(link -> link.isGap() && link.name().startOffset() == gap.startOffset());
   }
 
   public Link last() {
@@ -77,7 +91,7 @@ public record SegmentChain(List<Link> older, List<Link> needed, long from) {
     for (int i = 0; i + 1 < needed.size(); i++) {
       requireContiguous(store, needed.get(i), needed.get(i + 1));
     }
-    return new SegmentChain(older(all, from), needed, from);
+    return new SegmentChain(older(all, files.gaps(), from), needed, from);
   }
 
   private static void requireListed(
@@ -140,24 +154,32 @@ public record SegmentChain(List<Link> older, List<Link> needed, long from) {
   }
 
   /**
-   * Returns the contiguous segments that lead up to the given offset, oldest first. Omits any
-   * segments before a gap, because they are unusable (law L2).
+   * Returns the segments and marked gaps that lead up to the given offset, oldest first. Omits any
+   * segments before another gap, because they are unusable (law L2).
    */
-  private static List<Link> older(List<Link> all, long from) {
-    List<Link> older = new ArrayList<>();
-    long next = from;
-    for (Link link : all.reversed()) {
-      if (link.name().startOffset() >= from) {
-        continue;
-      }
-      if (link.end() == next && next >= 0) {
-        older.addFirst(link);
-        next = link.name().startOffset();
-      } else {
-        next = -1;
-      }
+  private static List<Link> older(List<Link> all, List<GapName> gaps, long from) {
+    Map<Long, Link> byEnd = new HashMap<>();
+    all.stream()
+        .filter(link -> link.name().startOffset() < link.end())
+        .forEach(link -> byEnd.put(link.end(), link));
+    List<Link> newestFirst = new ArrayList<>();
+    for (Link link = leadingTo(from, byEnd, gaps);
+        link != null;
+        link = leadingTo(link.name().startOffset(), byEnd, gaps)) {
+      newestFirst.add(link);
     }
-    return older;
+    return newestFirst.reversed();
+  }
+
+  private static @Nullable Link leadingTo(long end, Map<Long, Link> byEnd, List<GapName> gaps) {
+    Link segment = byEnd.get(end);
+    return segment != null
+        ? segment
+        : gaps.reversed().stream()
+            .filter(gap -> gap.startOffset() < end)
+            .findFirst()
+            .map(gap -> new Link(new SegmentName(gap.startOffset()), end, true))
+            .orElse(null);
   }
 
   /**

@@ -66,6 +66,7 @@ public final class Catalog implements AutoCloseable {
         new HeldBases(
             store, ledger, clockMillis, options.environment(), manifest, deletions, found);
     this.segments = new HeldSegments(found.segments());
+    bases.follow(segments.former());
     this.tail = new Tail(this, structure, segments, manifest, found);
     this.edit = new Edit(this, segments, bases, tail, deletions);
   }
@@ -155,7 +156,36 @@ public final class Catalog implements AutoCloseable {
     return segments.held(tail.written());
   }
 
-  /** The segments, oldest first; never empty. The caller must not change the array. */
+  /** The parts of the stream that a replica has yet to fetch, oldest first. */
+  public List<OffsetRange> gaps() {
+    List<Segment> former = segments.former();
+    return former.isEmpty()
+        ? List.of()
+        : former.stream()
+            .filter(Segment::isGap)
+            .map(gap -> new OffsetRange(gap.start(), gap.end(0)))
+            .toList();
+  }
+
+  /** The start of the oldest segment or gap. Does not allocate. */
+  public long oldestOffset() {
+    return segments.oldest().start();
+  }
+
+  /** The segments and gaps that precede {@link #segments}, oldest first. */
+  public List<Segment> formerSegments() {
+    return segments.former();
+  }
+
+  /** All that retention counts: {@link #formerSegments} and {@link #segments}. */
+  public Segment[] storedSegments() {
+    return segments.stored();
+  }
+
+  /**
+   * The segments after the last gap, oldest first; never empty. The caller must not change the
+   * array.
+   */
   public Segment[] segments() {
     return segments.all();
   }
@@ -189,8 +219,13 @@ public final class Catalog implements AutoCloseable {
     return Check.present(segments.find(offset), "the segment of a pinned offset");
   }
 
-  /** The base snapshots, newest first. */
+  /** The base snapshots after the last gap, newest first. */
   public List<BaseInfo> bases() {
+    return bases.afterGaps();
+  }
+
+  /** All base snapshots, newest first. */
+  public List<BaseInfo> storedBases() {
     return bases.all();
   }
 
@@ -204,14 +239,19 @@ public final class Catalog implements AutoCloseable {
     return bases.beganEmpty() && segments.all()[0].start() == 0;
   }
 
+  /** As {@link #startsEmpty}, but there may be gaps on the way. */
+  public boolean storesEmptyStart() {
+    return bases.beganEmpty() && oldestOffset() == 0;
+  }
+
   /** The oldest offset that the files can restore, or -1. Does not allocate. */
   public long oldestRestorableOffset() {
-    if (startsEmpty()) {
+    if (storesEmptyStart()) {
       return 0;
     }
     List<BaseInfo> all = bases.all();
     for (int i = all.size() - 1; i >= 0 && !store.isInMemory(); i--) {
-      if (all.get(i).offset() >= segments.all()[0].start()) {
+      if (all.get(i).offset() >= oldestOffset()) {
         return all.get(i).offset();
       }
     }
@@ -338,10 +378,11 @@ public final class Catalog implements AutoCloseable {
       Check.that(pinnedFrom() == Long.MAX_VALUE, "the log is still pinned");
       // The next AOF may reuse the name of a file that is still to be deleted.
       deletions.finish();
-      RecoveredLog found = next.of(segments.all());
+      RecoveredLog found = next.of(segments.stored());
       manifest.replace(found);
       segments.replace(found.segments());
       bases.replace(found);
+      bases.follow(segments.former());
       recordPageCache();
       tail.reset(found);
       segments.resetFirstHeld();
@@ -378,7 +419,9 @@ public final class Catalog implements AutoCloseable {
       tail.end();
       ledger.close();
       store.delete(TemporaryNames.COMPRESSING);
-      store.delete(TemporaryNames.FETCHING);
+      for (String name : TemporaryNames.FETCHING) {
+        store.delete(name);
+      }
       store.close();
     });
   }

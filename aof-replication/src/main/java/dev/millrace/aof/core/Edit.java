@@ -61,7 +61,7 @@ public final class Edit {
   }
 
   /**
-   * Takes the oldest segment out of the AOF, unless a {@link Pin} keeps it (law L3). {@link
+   * Takes the oldest segment or gap out of the AOF, unless a {@link Pin} keeps it (law L3). {@link
    * Catalog#editAndDelete} deletes its file. A crash may bring that back, which is harmless because
    * the manifest does not list it.
    *
@@ -69,16 +69,22 @@ public final class Edit {
    * @param overridesReaders whether the pins of readers are revoked; the server's own never are
    */
   public boolean retireOldestSegment(RetentionLimit limit, String why, boolean overridesReaders) {
-    Segment oldest = segments.all()[0];
+    Segment oldest = segments.oldest();
     long end = oldest.end(tail.written());
     long restorableFrom = catalog.oldestRestorableOffset();
     if (!segments.dropOldest(end, limit, overridesReaders)) {
       return false;
     }
-    catalog
-        .ledger()
-        .append(new LedgerRecord.Retired(oldest.start(), end, catalog.nowMillis(), why));
-    deletions.add(oldest.storedBytes(), () -> SegmentFiles.delete(catalog.store(), oldest.name()));
+    if (oldest.isGap()) {
+      bases.follow(segments.former());
+      deletions.add(0, () -> catalog.store().delete(oldest.fileName()));
+    } else {
+      catalog
+          .ledger()
+          .append(new LedgerRecord.Retired(oldest.start(), end, catalog.nowMillis(), why));
+      deletions.add(
+          oldest.storedBytes(), () -> SegmentFiles.delete(catalog.store(), oldest.name()));
+    }
     recordShortening(restorableFrom, limit);
     return true;
   }
@@ -94,6 +100,7 @@ public final class Edit {
   /** Adds a sealed segment that ends where the first one begins (law L2). */
   public void prepend(Segment older) {
     segments.prepend(older);
+    bases.follow(segments.former());
     bases.extendedBy(older.start(), older.end(0));
   }
 

@@ -28,6 +28,8 @@ final class HeldBases {
   // Immutable and replaced whole, so that readers need no lock.
   private volatile List<Base> files = List.of();
   private volatile List<BaseInfo> bases = List.of();
+  private volatile List<BaseInfo> afterGaps = List.of();
+  private long gapStart = -1;
   private volatile boolean beganEmpty;
   private volatile long beganAt;
   private volatile long fetchedUpTo;
@@ -51,6 +53,17 @@ final class HeldBases {
 
   List<BaseInfo> all() {
     return bases;
+  }
+
+  /** Those of {@link #all} that no gap separates from the end of the AOF. */
+  List<BaseInfo> afterGaps() {
+    return afterGaps;
+  }
+
+  /** Takes the segments and gaps that precede the contiguous part of the AOF. */
+  void follow(List<Segment> former) {
+    gapStart = former.isEmpty() ? -1 : former.getLast().start();
+    afterGaps = bases.stream().filter(base -> base.offset() > gapStart).toList();
   }
 
   List<Base> files() {
@@ -90,6 +103,7 @@ final class HeldBases {
     found.forEach(base -> base.readHead(store));
     files = List.copyOf(found);
     bases = found.stream().map(Base::info).toList();
+    afterGaps = bases.stream().filter(base -> base.offset() > gapStart).toList();
   }
 
   /**

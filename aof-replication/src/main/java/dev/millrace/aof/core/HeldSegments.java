@@ -3,6 +3,7 @@ package dev.millrace.aof.core;
 import dev.millrace.aof.ledger.RetentionLimit;
 import dev.millrace.backlog.Check;
 import dev.millrace.backlog.OffsetRange;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -19,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * pin is granted on a segment that is being deleted. {@link #prepend} lowers the offset only after
  * it has listed the segment, so a pin that is granted always finds its segment.
  *
+ * <p>Segments before a {@link Segment#isGap gap} are only stored: nothing can find or pin them
+ * until the gap is closed.
+ *
  * <p>Owned by: the holder of the {@link Catalog}'s lock, for {@link #replace}, {@link
  * #resetFirstHeld}, {@link #exchange}, {@link #prepend} and {@link #dropOldest}. The other methods
  * are thread-safe and never block.
@@ -29,12 +33,41 @@ final class HeldSegments {
 
   // This array is never empty. It is copy-on-write, so that readers need no lock.
   private volatile Segment[] segments;
+  // The segments that precede those, up to and including the newest gap.
+  private volatile List<Segment> former = List.of();
   private volatile SegmentIndex index = new SegmentIndex(new Segment[0]);
   private volatile long firstHeld;
 
   HeldSegments(List<Segment> found) {
-    this.segments = found.toArray(Segment[]::new);
+    this.former = formerOf(found);
+    this.segments = after(former, found);
     this.firstHeld = segments[0].start();
+  }
+
+  private static List<Segment> formerOf(List<Segment> stored) {
+    return stored.reversed().stream().dropWhile(each -> !each.isGap()).toList().reversed();
+  }
+
+  private static Segment[] after(List<Segment> former, List<Segment> stored) {
+    return stored.stream().skip(former.size()).toArray(Segment[]::new);
+  }
+
+  /** The segments and gaps before {@link #all}; empty if there is no gap. */
+  List<Segment> former() {
+    return former;
+  }
+
+  /** Returns {@link #former} and {@link #all}. Call under the {@link Catalog}'s lock. */
+  Segment[] stored() {
+    return former.isEmpty()
+        ? segments
+        : Stream.concat(former.stream(), Arrays.stream(segments)).toArray(Segment[]::new);
+  }
+
+  /** The first of {@link #stored}. Does not allocate. */
+  Segment oldest() {
+    List<Segment> before = former;
+    return before.isEmpty() ? segments[0] : before.getFirst();
   }
 
   /** Returns the current segments. The caller must not change the array. */
@@ -107,15 +140,31 @@ final class HeldSegments {
     segments = all;
   }
 
-  /** Adds a sealed segment that ends where the first one begins (law L2). */
+  /**
+   * Adds a sealed segment that ends where the first one begins (law L2). If that closes a gap, the
+   * segments before the gap come with it.
+   */
   synchronized void prepend(Segment older) {
     Check.that(
         older.end(0) == segments[0].start(),
         "a gap after a segment: found %d, expected %d",
         older.end(0),
         segments[0].start());
-    segments = Stream.concat(Stream.of(older), Arrays.stream(segments)).toArray(Segment[]::new);
-    firstHeld = older.start();
+    List<Segment> stored = new ArrayList<>(former);
+    if (!stored.isEmpty()) {
+      Segment gap = stored.removeLast();
+      Check.that(gap.start() <= older.start(), "a segment overlaps the one before a gap");
+      if (gap.start() < older.start()) {
+        stored.add(gap.gapUpTo(older.start()));
+      }
+    }
+    stored.add(older);
+    stored.addAll(Arrays.asList(segments));
+    List<Segment> before = formerOf(stored);
+    segments = after(before, stored);
+    firstHeld = segments[0].start();
+    // Last, so that a reader who finds no gap any more also finds the segments.
+    former = before;
   }
 
   /** How often {@link #replace} has run. */
@@ -151,6 +200,10 @@ final class HeldSegments {
 
   /** Unlists the oldest segment, which ends at {@code end}, unless a pin keeps it. */
   boolean dropOldest(long end, RetentionLimit limit, boolean overridesReaders) {
+    if (!former.isEmpty()) {
+      former = List.copyOf(former.subList(1, former.size()));
+      return true;
+    }
     firstHeld = end;
     if (pins.leastOffset() < end) {
       if (!overridesReaders || pins.hasServerPinBefore(end)) {
@@ -172,7 +225,8 @@ final class HeldSegments {
    */
   void replace(List<Segment> found) {
     generation.incrementAndGet();
-    segments = found.toArray(Segment[]::new);
+    former = formerOf(found);
+    segments = after(former, found);
   }
 
   /**

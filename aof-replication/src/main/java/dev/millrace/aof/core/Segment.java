@@ -3,6 +3,7 @@ package dev.millrace.aof.core;
 import dev.millrace.aof.directory.CompressedSegment;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.format.GapName;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.backlog.Check;
@@ -24,7 +25,11 @@ public final class Segment extends CheckedFile {
     PLAIN,
     /** Uncompressed, because compression was tried and saved too little space. */
     INCOMPRESSIBLE,
-    COMPRESSED
+    COMPRESSED,
+    /**
+     * Stands for a part of the stream that has yet to be fetched. Its file is a {@link GapName}.
+     */
+    GAP
   }
 
   private final SegmentName name;
@@ -48,6 +53,22 @@ public final class Segment extends CheckedFile {
     this.form = form;
     this.savedBytes = savedBytes;
     this.boundaries = boundaries;
+  }
+
+  /** Returns the stand-in for {@code [from, to)}, which takes no space and ages from now on. */
+  public static Segment gap(long from, long to, long millis, long monotonicMillis) {
+    Segment gap = new Segment(new SegmentName(from), Form.GAP, to - from, new KnownBoundaries());
+    gap.seal(to, null, millis, monotonicMillis);
+    return gap;
+  }
+
+  /** Returns what is left of this gap once the stream from {@code end} on is there. */
+  Segment gapUpTo(long end) {
+    return gap(start(), end, sealedMillis, sealedMonotonicMillis);
+  }
+
+  public boolean isGap() {
+    return form == Form.GAP;
   }
 
   /** Returns the compressed counterpart of this sealed segment. */
@@ -118,7 +139,11 @@ public final class Segment extends CheckedFile {
 
   @Override
   public String fileName() {
-    return form == Form.COMPRESSED ? name.compressedFileName() : name.fileName();
+    return switch (form) {
+      case PLAIN, INCOMPRESSIBLE -> name.fileName();
+      case COMPRESSED -> name.compressedFileName();
+      case GAP -> new GapName(start()).fileName();
+    };
   }
 
   @Override

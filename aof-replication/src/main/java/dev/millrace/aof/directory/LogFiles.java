@@ -2,9 +2,11 @@ package dev.millrace.aof.directory;
 
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.GapName;
 import dev.millrace.aof.format.SegmentName;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -18,6 +20,7 @@ public record LogFiles(
     List<SegmentName> segments,
     List<SegmentName> compressed,
     List<BaseName> bases,
+    List<GapName> gaps,
     List<String> leftovers,
     boolean replicasOnly) {
   /** Name prefix of all unfinished files. */
@@ -36,12 +39,14 @@ public record LogFiles(
     List<SegmentName> segments = new ArrayList<>();
     List<SegmentName> compressed = new ArrayList<>();
     List<BaseName> bases = new ArrayList<>();
+    List<GapName> gaps = new ArrayList<>();
     List<String> leftovers = new ArrayList<>();
     boolean replicasOnly = false;
     for (String name : store.list()) {
       boolean isPlain = SegmentName.parse(name).isPresent();
       SegmentName.parseStored(name).ifPresent(isPlain ? segments::add : compressed::add);
       BaseName.parse(name).ifPresent(bases::add);
+      GapName.parse(name).ifPresent(gaps::add);
       if (TemporaryNames.matches(name) && TemporaryNames.parsePartial(name) == null) {
         leftovers.add(name);
       }
@@ -50,8 +55,9 @@ public record LogFiles(
     segments.sort(null);
     compressed.sort(null);
     bases.sort(null);
+    gaps.sort(Comparator.comparingLong(GapName::startOffset));
     leftovers.sort(null);
-    return new LogFiles(segments, compressed, bases, leftovers, replicasOnly);
+    return new LogFiles(segments, compressed, bases, gaps, leftovers, replicasOnly);
   }
 
   /** Returns the names of all segments, compressed or not, without duplicates. */

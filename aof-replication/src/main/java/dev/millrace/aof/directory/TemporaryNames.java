@@ -2,6 +2,7 @@ package dev.millrace.aof.directory;
 
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.resync.BaseIdentity;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The names of temporary files in an AOF directory. */
@@ -9,8 +10,10 @@ public final class TemporaryNames {
   /** The segment that is being compressed. */
   public static final String COMPRESSING = LogFiles.TEMPORARY_PREFIX + "compressing.zst";
 
-  /** The segment that is being fetched from another server. */
-  public static final String FETCHING = LogFiles.TEMPORARY_PREFIX + "fetching.aof";
+  /** The segments that are being fetched: one arrives while the one before it is stored. */
+  public static final List<String> FETCHING =
+      List.of(
+          LogFiles.TEMPORARY_PREFIX + "fetching.aof", LogFiles.TEMPORARY_PREFIX + "fetching-2.aof");
 
   private static final String PARTIAL_PREFIX = LogFiles.TEMPORARY_PREFIX + "partial-";
   private static final String PARTIAL_SUFFIX = ".rdb";

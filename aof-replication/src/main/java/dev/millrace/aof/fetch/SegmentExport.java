@@ -7,7 +7,6 @@ import dev.millrace.aof.core.Pin;
 import dev.millrace.aof.core.Segment;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.integrity.Checksums;
-import dev.millrace.aof.read.FileExport;
 import dev.millrace.aof.read.SegmentPiece;
 import dev.millrace.backlog.Check;
 import java.io.IOException;
@@ -20,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by: one thread at a time. The static methods do no I/O, so the executor may call them.
  */
-public final class SegmentExport implements FileExport {
+public final class SegmentExport implements AutoCloseable {
   private static final long STEP_BYTES = 4 << 20;
 
   private final Catalog log;
@@ -35,12 +34,13 @@ public final class SegmentExport implements FileExport {
   private long summedBytes;
   private int crc32c;
 
-  private SegmentExport(Catalog log, FileChecks checks, Pin pin, Segment segment, long end) {
+  private SegmentExport(
+      Catalog log, FileChecks checks, Pin pin, Segment segment, long from, long end) {
     this.log = log;
     this.checks = checks;
     this.pin = pin;
     this.segment = segment;
-    this.offer = offerOf(log, segment, end);
+    this.offer = offerOf(log, segment, end).from(from);
     this.check = new SendCheck(checks, segment, SendCheck.Scope.ALL_FILES);
   }
 
@@ -52,9 +52,9 @@ public final class SegmentExport implements FileExport {
         : offerOf(log, segment, end);
   }
 
-  /** Pins what {@link #offerBefore} describes; null if there is nothing. */
-  public static @Nullable SegmentExport open(Catalog log, FileChecks checks, long end) {
-    SegmentOffer offer = offerBefore(log, end);
+  /** Pins what {@link #offerBefore} describes, but nothing before {@code from}; null if none. */
+  public static @Nullable SegmentExport open(Catalog log, FileChecks checks, long from, long end) {
+    SegmentOffer offer = from < end ? offerBefore(log, end) : null;
     Pin pin = offer == null ? null : log.pinForReader(offer.start());
     if (pin == null) {
       return null;
@@ -64,7 +64,7 @@ public final class SegmentExport implements FileExport {
       pin.close();
       return null;
     }
-    return new SegmentExport(log, checks, pin, segment, end);
+    return new SegmentExport(log, checks, pin, segment, from, end);
   }
 
   private static SegmentOffer offerOf(Catalog log, Segment segment, long end) {
@@ -82,7 +82,6 @@ public final class SegmentExport implements FileExport {
     return offer;
   }
 
-  @Override
   public long verifyStep() throws IOException {
     requireHeld();
     long plainBytes = offer.end() - offer.start();
@@ -95,40 +94,42 @@ public final class SegmentExport implements FileExport {
           offer.isCompressed()
               ? log.store().openToRead(segment.fileName())
               : segment.open(log.store());
-      if (endsAt(segment, offer.end())) {
+      if (skippedBytes() == 0 && endsAt(segment, offer.end())) {
         crc32c = Check.present(segment.content().crc32c(), "the checksum of a verified segment");
         summedBytes = plainBytes;
       }
     }
     long bytes = Math.min(STEP_BYTES, plainBytes - summedBytes);
     if (bytes > 0) {
-      crc32c = Checksums.combine(crc32c, Checksums.crc32c(file, summedBytes, bytes), bytes);
+      crc32c =
+          Checksums.combine(
+              crc32c, Checksums.crc32c(file, skippedBytes() + summedBytes, bytes), bytes);
       summedBytes += bytes;
     }
     return bytes;
   }
 
-  @Override
   public int crc32c() {
     return crc32c;
   }
 
-  @Override
   public SegmentPiece content() {
     SegmentFile verified = Check.present(file, "the file of a verified segment");
-    return new SegmentPiece(verified, 0, offer.storedBytes(), offer.start());
+    return new SegmentPiece(verified, skippedBytes(), offer.storedBytes(), offer.start());
+  }
+
+  private long skippedBytes() {
+    return offer.start() - segment.start();
   }
 
   /** The segment before this one is probably asked for next. */
-  @Override
   public long verifyNextStep() throws IOException {
     Segment older = log.segmentAt(offer.start() - 1);
-    return older == null || older.isBad()
+    return older == null || older.isBad() || skippedBytes() > 0
         ? 0
         : new SendCheck(checks, older, SendCheck.Scope.COMPLETE_FILES).step();
   }
 
-  @Override
   public void requireHeld() throws IOException {
     pin.requireNotRevoked();
   }

@@ -9,6 +9,7 @@ import dev.millrace.aof.directory.TemporaryNames;
 import dev.millrace.aof.files.DiskStep;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.format.GapName;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.integrity.Checksums;
 import dev.millrace.aof.ledger.LedgerRecord;
@@ -17,6 +18,7 @@ import dev.millrace.aof.retention.LogRetention;
 import dev.millrace.backlog.Check;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,14 +33,17 @@ import org.jspecify.annotations.Nullable;
  * 5. Fsync the directory.
  * </pre>
  *
- * <p>A crash may leave the temporary file, which startup deletes. There is never a gap (law L2),
- * and the manifest does not change, because a restart does not need these segments. A full sync or
- * a rollback does not wait for an import, which then fails.
+ * <p>A segment may arrive while the one before it takes steps 2 to 5. One that closes a gap joins
+ * the files before that gap to the AOF.
  *
- * <p>Owned by: one thread, never the executor, which may only create it. An AOF has one at a time.
+ * <p>A crash may leave the temporary files, which startup deletes. No new gap arises (law L2), and
+ * the manifest does not change, because a restart does not need these segments. A full sync or a
+ * rollback does not wait for an import, which then fails.
+ *
+ * <p>Owned by: one thread, and another for each {@link Received}; never the executor, which may
+ * only create it. An AOF has one at a time.
  */
 public final class SegmentImport implements AutoCloseable {
-  private static final String TEMPORARY = TemporaryNames.FETCHING;
 
   private static final long STEP_BYTES = 4 << 20;
 
@@ -53,6 +58,7 @@ public final class SegmentImport implements AutoCloseable {
   private final LogRetention retention;
   private final long generation;
   private final DiskStep proceed;
+  private int receivedCount;
 
   /**
    * Binds the import to the history that the AOF has now.
@@ -70,6 +76,12 @@ public final class SegmentImport implements AutoCloseable {
   /** The offset at which the next segment must end. */
   public long end() {
     return retention.firstOffset();
+  }
+
+  /** The start of the gap before {@link #end}, beyond which no segment may reach; -1 if none. */
+  public long gapStart() {
+    List<Segment> former = log.formerSegments();
+    return former.isEmpty() ? -1 : former.getLast().start();
   }
 
   /** Whether no full sync or rollback has replaced the AOF since this import was created. */
@@ -96,40 +108,88 @@ public final class SegmentImport implements AutoCloseable {
   }
 
   /**
-   * Receives a segment. After a failure, the AOF is as it was.
+   * Receives a segment (step 1). After a failure, the AOF is as it was. Of those received before,
+   * only the last may be unfinished.
    *
    * @param crc32c the checksum of the plain bytes
-   * @return the step that adds it to the AOF
    */
-  public DiskStep receive(SegmentOffer offer, int crc32c, Source source) throws IOException {
+  public Received receive(SegmentOffer offer, int crc32c, Source source) throws IOException {
     Check.that(log.isRecoverable() && !log.bases().isEmpty(), "only a base makes history optional");
-    Segment segment = segmentOf(offer, crc32c);
-    runLocked(
-        offer,
-        _ -> {
-          store.delete(TEMPORARY);
-          store.create(TEMPORARY).close();
-        });
-    try (SegmentFile file = store.open(TEMPORARY)) {
+    String temporary =
+        TemporaryNames.FETCHING.get(receivedCount++ % TemporaryNames.FETCHING.size());
+    runLocked(_ -> {
+      store.delete(temporary);
+      store.create(temporary).close();
+    });
+    SegmentFile file = store.open(temporary);
+    try {
       write(offer, source, file);
-      // The disk writes meanwhile.
-      verify(offer, crc32c);
-      file.sync();
+    } catch (IOException | RuntimeException e) {
+      file.close();
+      throw e;
     }
-    runLocked(
-        offer,
-        _ ->
-            log.ledger()
-                .append(
-                    new LedgerRecord.Sealed(
-                        offer.start(), offer.end(), segment.sealedMillis(), crc32c)));
-    // Recovery deletes a compressed segment whose checksum is not in the ledger.
-    log.ledger().syncUnlessDiskFull();
-    return () -> {
+    return new Received(offer, crc32c, file);
+  }
+
+  /** A segment in its temporary file. */
+  public final class Received implements AutoCloseable {
+    private final SegmentOffer offer;
+    private final int crc32c;
+    private final Segment segment;
+    // Stays open, so that the fsync reports any error of an earlier write.
+    private final SegmentFile file;
+
+    private Received(SegmentOffer offer, int crc32c, SegmentFile file) {
+      this.offer = offer;
+      this.crc32c = crc32c;
+      this.segment = segmentOf(offer, crc32c);
+      this.file = file;
+    }
+
+    /** Takes steps 2 and 3. The segment after this one must be part of the AOF. */
+    public void store() throws IOException {
+      // The disk writes meanwhile.
+      verify(file.name(), offer, crc32c);
+      file.sync();
+      runLocked(_ -> {
+        requireFit();
+        log.ledger()
+            .append(
+                new LedgerRecord.Sealed(
+                    offer.start(), offer.end(), segment.sealedMillis(), crc32c));
+      });
+      // Recovery deletes a compressed segment whose checksum is not in the ledger.
+      log.ledger().syncUnlessDiskFull();
+    }
+
+    /** Takes steps 4 and 5. */
+    public void add() throws IOException {
       // Retention may have yet to delete an earlier file of the same name.
-      log.afterDeletions(() -> runLocked(offer, edit -> install(edit, segment)));
+      log.afterDeletions(() -> runLocked(this::install));
+    }
+
+    private void install(Edit edit) throws IOException {
+      requireFit();
+      boolean closesGap = offer.start() == gapStart();
+      store.rename(file.name(), segment.fileName());
+      edit.prepend(segment);
+      // Before the marker goes, or a power failure could leave an unmarked gap.
       store.syncDirectory();
-    };
+      if (closesGap) {
+        store.delete(new GapName(offer.start()).fileName());
+      }
+    }
+
+    private void requireFit() throws IOException {
+      if (offer.end() != end() || offer.start() < gapStart()) {
+        throw new IOException("the AOF no longer begins at offset " + offer.end());
+      }
+    }
+
+    @Override
+    public void close() throws IOException {
+      file.close();
+    }
   }
 
   private Segment segmentOf(SegmentOffer offer, int crc32c) {
@@ -157,13 +217,13 @@ public final class SegmentImport implements AutoCloseable {
     }
   }
 
-  private void verify(SegmentOffer offer, int expected) throws IOException {
+  private void verify(String temporary, SegmentOffer offer, int expected) throws IOException {
     long plainBytes = offer.end() - offer.start();
     int crc32c = 0;
     try (SegmentFile file =
         offer.isCompressed()
-            ? CompressedSegment.open(store, TEMPORARY)
-            : store.openToRead(TEMPORARY)) {
+            ? CompressedSegment.open(store, temporary)
+            : store.openToRead(temporary)) {
       for (long at = 0; at < plainBytes; at += STEP_BYTES) {
         long bytes = Math.min(STEP_BYTES, plainBytes - at);
         crc32c = Checksums.combine(crc32c, Checksums.crc32c(file, at, bytes), bytes);
@@ -176,17 +236,12 @@ public final class SegmentImport implements AutoCloseable {
     }
   }
 
-  private void install(Edit edit, Segment segment) throws IOException {
-    store.rename(TEMPORARY, segment.fileName());
-    edit.prepend(segment);
-  }
-
-  private void runLocked(SegmentOffer offer, Edit.Step step) throws IOException {
+  private void runLocked(Edit.Step step) throws IOException {
     boolean isOpen =
         log.edit(edit -> {
           proceed.run();
-          if (!isOfCurrentLog() || offer.end() != end()) {
-            throw new IOException("the AOF no longer begins at offset " + offer.end());
+          if (!isOfCurrentLog()) {
+            throw new IOException("the AOF has been replaced");
           }
           step.run(edit);
         });
@@ -195,9 +250,13 @@ public final class SegmentImport implements AutoCloseable {
     }
   }
 
-  /** Deletes a segment that has not arrived whole. */
+  /** Deletes the segments that have not been added. */
   @Override
   public void close() throws IOException {
-    log.edit(_ -> store.delete(TEMPORARY));
+    log.edit(_ -> {
+      for (String temporary : TemporaryNames.FETCHING) {
+        store.delete(temporary);
+      }
+    });
   }
 }

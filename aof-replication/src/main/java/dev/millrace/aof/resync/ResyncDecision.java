@@ -47,6 +47,10 @@ public record ResyncDecision(
     IN_BACKLOG,
     /** The offset is on disk, and sending from there costs less than a snapshot. */
     IN_LOG,
+    /** As {@link #IN_LOG}, but the replica gets the newest base first, and then what it missed. */
+    BASE_FIRST,
+    /** The same with a base that is yet to be written. */
+    NEW_BASE_FIRST,
     /** The replica has no replication ID yet. */
     FIRST_SYNC,
     /** This server does not know the replica's replication ID. */
@@ -73,6 +77,11 @@ public record ResyncDecision(
     STALE_STOCK_REPLICA,
     /** The replica resumes an interrupted full sync and receives the rest of the base. */
     BASE_RESUMED
+  }
+
+  /** Whether the replica loads a base, and fetches the stream before that afterwards. */
+  public boolean isBaseFirst() {
+    return rule == Rule.BASE_FIRST || rule == Rule.NEW_BASE_FIRST;
   }
 
   /** Returns this decision with another display name. */

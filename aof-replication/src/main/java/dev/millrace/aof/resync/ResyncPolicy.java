@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The rules, in order: a missing or unknown replication ID needs a full sync (law L5); an offset
  * in the backlog is served from memory; an offset in the AOF is served from disk unless that costs
- * more than a snapshot; any older offset needs a full sync.
+ * more than a snapshot; any older offset needs a full sync. A replica that offers {@link
+ * BaseFirstTerms} gets a base first if that halves what it needs to become current.
  */
 public final class ResyncPolicy {
   /** The setting that sizes the backlog in memory. */
@@ -30,6 +31,9 @@ public final class ResyncPolicy {
 
   /** The setting that enables the AOF. */
   public static final String LOG_SETTING = "appendonly";
+
+  /** A base comes first only if it saves at least this much. */
+  private static final long SAVED_BYTES_MIN = 32L << 20;
 
   private ResyncPolicy() {}
 
@@ -76,6 +80,48 @@ public final class ResyncPolicy {
         "it is a stock replica that a failover could promote while it replays writes "
             + (missedMillis < 0 ? "of unknown age" : "older than replica-max-staleness");
     return full(request, Rule.STALE_STOCK_REPLICA, reason, PROMOTABLE_SETTING);
+  }
+
+  /** Like {@link #decide}, for a replica that may take a base first. */
+  public static ResyncDecision decideBaseFirst(
+      ResyncRequest request, BaseFirstTerms terms, BaseSources bases) {
+    ResyncDecision plain = decide(request);
+    long start = request.requestedStart();
+    long end = request.sources().end();
+    long missed = end - start;
+    OffsetRange log = request.sources().log();
+    if (plain.outcome() == Outcome.FULL
+        || log == null
+        || !log.serves(start)
+        || missed > terms.gapBytesMax()) {
+      return plain;
+    }
+    boolean hasNewest = bases.newestOffset() > start && bases.newestBytes() <= terms.baseBytesMax();
+    long newestCost = hasNewest ? bases.newestBytes() + end - bases.newestOffset() : missed;
+    if (bases.nextBytes() != BaseSources.NONE
+        && bases.nextBytes() <= terms.baseBytesMax()
+        && ResumePolicy.isNewBaseCheaper(newestCost, bases.nextBytes())
+        && pays(bases.nextBytes(), missed)) {
+      return baseFirst(
+          request, Rule.NEW_BASE_FIRST, "a new base takes about " + bases.nextBytes(), missed);
+    }
+    if (hasNewest && (terms.isForced() || pays(newestCost, missed))) {
+      String asked = pays(newestCost, missed) ? "" : "it has repl-skip-replay always, and ";
+      String cost =
+          "the base at " + bases.newestOffset() + " and the stream after it take " + newestCost;
+      return baseFirst(request, Rule.BASE_FIRST, asked + cost, missed);
+    }
+    return plain;
+  }
+
+  private static boolean pays(long costBytes, long missedBytes) {
+    return costBytes <= missedBytes / 2 && missedBytes - costBytes >= SAVED_BYTES_MIN;
+  }
+
+  private static ResyncDecision baseFirst(
+      ResyncRequest request, Rule rule, String cost, long missedBytes) {
+    String reason = cost + " bytes, and it has missed " + missedBytes;
+    return new DecisionBuilder(request).build(Outcome.FROM_LOG, rule, reason, "");
   }
 
   private static ResyncDecision decideByOffset(ResyncRequest request, long start) {
@@ -148,7 +194,10 @@ public final class ResyncPolicy {
       line.append(
           switch (outcome) {
             case FROM_BACKLOG -> "partial resync from the backlog";
-            case FROM_LOG -> "partial resync from the AOF";
+            case FROM_LOG ->
+                rule == Rule.IN_LOG
+                    ? "partial resync from the AOF"
+                    : "partial resync from the AOF, with the base first";
             case FULL -> "full sync";
           });
       line.append(", because ").append(reason).append(" (").append(rule).append(')');

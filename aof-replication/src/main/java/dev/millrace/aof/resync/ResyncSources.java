@@ -27,6 +27,14 @@ public record ResyncSources(
     RetentionLimit logLimit,
     long snapshotBytes,
     int maxGapPercent) {
+  /** These sources once the AOF has been extended back to {@code start}. */
+  public ResyncSources withLogFrom(long start) {
+    OffsetRange longer =
+        log == null || log.start() <= start ? log : new OffsetRange(start, log.end());
+    return new ResyncSources(
+        history, end, backlog, longer, logBeganAt, logLimit, snapshotBytes, maxGapPercent);
+  }
+
   public ResyncSources withSnapshotBytes(long bytes) {
     return new ResyncSources(
         history, end, backlog, log, logBeganAt, logLimit, bytes, maxGapPercent);

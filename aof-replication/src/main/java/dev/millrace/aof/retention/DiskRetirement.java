@@ -32,7 +32,7 @@ final class DiskRetirement extends Retirement {
   @Override
   boolean retireNext(Edit edit, long freeBytes) {
     long written = log.writtenOffset();
-    Segment[] all = log.segments();
+    Segment[] all = log.storedSegments();
     long end = all[0].end(written);
     long neededFrom = neededFrom(written);
     List<BaseInfo> spare = spareBases(written);
@@ -43,8 +43,8 @@ final class DiskRetirement extends Retirement {
     if (reason.limit() == RetentionLimit.VOLUME && !spare.isEmpty()) {
       // The oldest goes last, because the restorable period begins there.
       edit.retireBase(spare.getLast(), reason.limit());
-    } else if (Retention.isBaseFirst(reason, end, log.bases(), written, log.options())
-        || (end > neededFrom && log.bases().size() > 1)) {
+    } else if (Retention.isBaseFirst(reason, end, log.storedBases(), written, log.options())
+        || (end > neededFrom && log.storedBases().size() > 1)) {
       // A segment that a reader still needs is worth more than an old base.
       edit.retireBase(leastNeededBase(written), reason.limit());
     } else if (!retireOldestSegment(edit, reason, reason.limit().overridesReaders())) {
@@ -61,16 +61,16 @@ final class DiskRetirement extends Retirement {
   /** The oldest superseded base, preferring those that no replica has reserved. */
   private BaseInfo leastNeededBase(long written) {
     Set<Long> claimed = claimedBases(written);
-    return log.bases().stream()
+    return log.storedBases().stream()
         .skip(1)
         .filter(base -> !claimed.contains(base.offset()))
         .min(Comparator.comparingLong(BaseInfo::offset))
-        .orElse(log.bases().getLast());
+        .orElse(log.storedBases().getLast());
   }
 
   private long neededFrom(long written) {
-    long sizeLimit = Retention.sizeLimit(log.bases(), log.options());
-    long claimed = Retention.claimedFrom(claims, log.segments(), written, sizeLimit);
+    long sizeLimit = Retention.sizeLimit(log.storedBases(), log.options());
+    long claimed = Retention.claimedFrom(claims, log.storedSegments(), written, sizeLimit);
     for (long base : claimedBases(written)) {
       claimed = Math.min(claimed, base);
     }
@@ -90,12 +90,14 @@ final class DiskRetirement extends Retirement {
     long oldestEnd = all[0].end(written);
     // The second case is a segment that is about to be fetched.
     boolean isFetched =
-        oldestEnd <= log.fetchedUpTo() || all[0].start() < log.segments()[0].start();
+        oldestEnd <= log.fetchedUpTo()
+            || (all[0].start() < log.segments()[0].start()
+                && !log.formerSegments().contains(all[0]));
     boolean outlastsSize =
-        RestoreBases.needsOldest(all, log.bases(), log.startsEmpty(), written, options)
+        RestoreBases.needsOldest(all, log.storedBases(), log.storesEmptyStart(), written, options)
             || (isFetched
                 && absentFrom < oldestEnd
-                && Retention.isWithinPeakSize(all, log.bases(), written, options));
+                && Retention.isWithinPeakSize(all, log.storedBases(), written, options));
     return Retention.reasonToRetire(
         all,
         basesWithout(spare),

@@ -64,12 +64,28 @@ public final class LogRetention {
     retire();
   }
 
-  /** The limit for which retention would delete a segment before the first one, or null. */
+  /**
+   * The limit for which retention would delete a segment before the first one, or null. The files
+   * before a gap are older and go first, but their base may also extend the automatic size.
+   */
   public @Nullable RetentionLimit limitAgainst(Segment older, long freeBytes) {
-    Segment[] all =
-        Stream.concat(Stream.of(older), Arrays.stream(log.segments())).toArray(Segment[]::new);
-    Retention.Reason reason = retirement.reason(all, log.writtenOffset(), freeBytes);
+    List<Segment> former = log.formerSegments();
+    if (!former.isEmpty()
+        && reasonAgainst(former.subList(0, former.size() - 1), older, freeBytes) == null) {
+      return null;
+    }
+    Retention.Reason reason = reasonAgainst(List.of(), older, freeBytes);
     return reason == null ? null : reason.limit();
+  }
+
+  /** Whatever lies between the segments counts at its full length. */
+  private Retention.@Nullable Reason reasonAgainst(
+      List<Segment> former, Segment older, long freeBytes) {
+    Segment[] all =
+        Stream.of(former, List.of(older), Arrays.asList(log.segments()))
+            .flatMap(List::stream)
+            .toArray(Segment[]::new);
+    return retirement.reason(all, log.writtenOffset(), freeBytes);
   }
 
   /** Records {@link #roomBytes}, with the written offset at which the free space was read. */
@@ -92,6 +108,16 @@ public final class LogRetention {
    */
   public long roomBytesAt(long end) {
     return fullOffset - end;
+  }
+
+  /** Approximately how many bytes of segments the volume can keep for replicas and readers. */
+  public long claimableBytes() {
+    return Retention.volumeLimit(log.bases(), log.writtenOffset(), roomBytes);
+  }
+
+  /** Whether {@link #keepFor} keeps the AOF for a reader of the change stream. */
+  public boolean isFollowed() {
+    return retirement.followedFrom != Long.MAX_VALUE;
   }
 
   /** Approximately how many bytes on disk retention keeps, given the size and disk space limits. */
@@ -118,7 +144,7 @@ public final class LogRetention {
     return stored == 0 ? storable : (long) ((double) storable * (written - first) / stored);
   }
 
-  /** The start of the oldest segment, even if that is corrupt. Takes constant time. */
+  /** The start of the first segment after any gap, even if that is corrupt. Takes constant time. */
   public long firstOffset() {
     return log.segments()[0].start();
   }
@@ -152,7 +178,7 @@ public final class LogRetention {
    * segments have extended it. No limit is to blame for the lack of earlier offsets.
    */
   public long beganAt() {
-    return log.beganAt();
+    return log.formerSegments().isEmpty() ? log.beganAt() : firstOffset();
   }
 
   /** The retention limit that caused the last segment deletion; initially the size limit. */

@@ -86,7 +86,7 @@ public final class RetentionPass {
       retirement.retireUselessBases(edit);
     }
     long freeBytes = baselineBytes + log.retiredBytes();
-    roomBytes = freeBytes + Retention.bytesForReplicas(log.segments(), log.bases());
+    roomBytes = freeBytes + Retention.bytesForReplicas(log.storedSegments(), log.storedBases());
     retention.roomMeasured(roomBytes, measuredAtOffset);
     boolean hasChosen = retirement.retireNext(edit, freeBytes < reservedBytes ? 0 : freeBytes);
     state = hasChosen ? State.RUNNING : State.DONE;

@@ -78,11 +78,11 @@ abstract sealed class Retirement permits DiskRetirement, MemoryRetirement {
     LogOptions options = log.options();
     List<BaseInfo> spare = spareBases(written);
     long budgetBytes =
-        RestoreBases.budgetBytes(log.segments(), basesWithout(spare), written, options);
+        RestoreBases.budgetBytes(log.storedSegments(), basesWithout(spare), written, options);
     List<BaseInfo> surplus =
         options.basesKept() == 1
             ? spare
-            : RestoreBases.surplus(spare, log.segments(), written, budgetBytes);
+            : RestoreBases.surplus(spare, log.storedSegments(), written, budgetBytes);
     surplus.forEach(base -> edit.retireBase(base, RetentionLimit.SIZE));
   }
 
@@ -94,7 +94,8 @@ abstract sealed class Retirement permits DiskRetirement, MemoryRetirement {
   final List<BaseInfo> spareBases(long written) {
     Set<Long> claimed = claimedBases(written);
     List<BaseInfo> older =
-        new ArrayList<>(log.bases().stream().skip(log.options().basesKept()).toList().reversed());
+        new ArrayList<>(
+            log.storedBases().stream().skip(log.options().basesKept()).toList().reversed());
     older.removeAll(
         older.stream()
             .filter(base -> claimed.contains(base.offset()))
@@ -104,7 +105,7 @@ abstract sealed class Retirement permits DiskRetirement, MemoryRetirement {
   }
 
   final List<BaseInfo> basesWithout(List<BaseInfo> spare) {
-    return log.bases().stream().filter(base -> !spare.contains(base)).toList();
+    return log.storedBases().stream().filter(base -> !spare.contains(base)).toList();
   }
 
   /**
@@ -112,10 +113,11 @@ abstract sealed class Retirement permits DiskRetirement, MemoryRetirement {
    * expired reservations and deleted bases.
    */
   final Set<Long> claimedBases(long written) {
-    List<BaseInfo> all = log.bases();
+    List<BaseInfo> all = log.storedBases();
     long sizeLimit = Retention.sizeLimit(all, log.options());
     return baseClaims.all().stream()
-        .filter(claim -> Retention.isActive(claim.stream(), log.segments(), written, sizeLimit))
+        .filter(
+            claim -> Retention.isActive(claim.stream(), log.storedSegments(), written, sizeLimit))
         .map(BaseClaim::offset)
         .filter(offset -> all.stream().anyMatch(base -> base.offset() == offset))
         .collect(Collectors.toSet());

@@ -111,7 +111,7 @@ public final class LogCut implements AutoCloseable {
           manifest,
           before,
           log.baseFiles(),
-          log.startsEmpty(),
+          log.storesEmptyStart(),
           log.beganAt(),
           log.fetchedUpTo(),
           step.fork(),

@@ -21,6 +21,7 @@ import dev.millrace.aof.directory.LogFiles;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.GapName;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.ShellWord;
@@ -439,10 +440,15 @@ public final class LogRecovery {
       throws IOException {
     long now = clockMillis.getAsLong();
     List<Segment> segments = new ArrayList<>();
-    compressed.removeBefore(chain.start());
+    compressed.removeOmittedBy(chain);
+    for (GapName gap : files.gaps()) {
+      if (chain.omits(gap)) {
+        store.delete(gap.fileName());
+      }
+    }
     for (SegmentName name : files.segments()) {
-      // If the AOF has a gap, delete the segments before it. Nothing else would ever delete them.
-      if (name.startOffset() < chain.start() && store.exists(name.fileName())) {
+      // Delete the segments before an unmarked gap. Nothing else would ever delete them.
+      if (chain.omits(name) && store.exists(name.fileName())) {
         store.delete(name.fileName());
         report.add("removed " + name + ", which is not contiguous with the AOF");
       }
@@ -529,6 +535,10 @@ public final class LogRecovery {
   }
 
   private Segment older(SegmentChain.Link link, long now) throws IOException {
+    if (link.isGap()) {
+      return Segment.gap(
+          link.name().startOffset(), link.end(), now, options.environment().monotonicMillis());
+    }
     CompressedIndex index = compressed.older().get(link.name());
     return index == null
         ? sealed(link.name(), link.end(), null, now)

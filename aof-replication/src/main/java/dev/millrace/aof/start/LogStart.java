@@ -15,6 +15,7 @@ import dev.millrace.aof.directory.SegmentFiles;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.GapName;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.integrity.SuspectCommands;
@@ -241,6 +242,9 @@ public final class LogStart {
     }
     for (BaseName base : files.bases()) {
       store.delete(base.fileName());
+    }
+    for (GapName gap : files.gaps()) {
+      store.delete(gap.fileName());
     }
     for (String leftover : files.leftovers()) {
       store.delete(leftover);

@@ -3,6 +3,7 @@ package dev.millrace.aof.transfer;
 import dev.millrace.aof.fetch.SegmentOffer;
 import dev.millrace.aof.format.TimeMark;
 import java.io.IOException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   REPLCONF segment-before ‹end›   +‹start› ‹stored bytes› ‹age in ms›, or +NONE
  *   PSYNC ‹ID› ‹end + 1› SEGMENT    newlines while the segment is verified
- *       [‹times up to›]             +‹start› ‹stored bytes› ‹age in ms›, or +NONE alone
- *                                   +‹offset› ‹ms› ‹origin›, for each time that is recorded
+ *       [‹times up to›              +‹start› ‹stored bytes› ‹age in ms› [ZSTD], or +NONE alone
+ *       [‹from› [ZSTD]]]            +‹offset› ‹ms› ‹origin›, for each time that is recorded
  *                                   :‹CRC-32C of the plain bytes›
  *                                   the stored bytes
  *                                   newlines while the next one is verified
@@ -21,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>The times are those from {@code start} up to the given offset, or else up to {@code end - 1}.
+ * Nothing before {@code from} is sent. After {@code ZSTD}, the bytes come as a compressed stream,
+ * in chunks that each follow a line {@code $‹length›}.
  *
  * <p>The second request is a PSYNC, so that only a user who may read the stream gets a segment.
  */
@@ -28,6 +31,7 @@ public final class SegmentProtocol {
   public static final String DESCRIBE = "segment-before";
   public static final String SEND = "segment";
   public static final String NONE = "NONE";
+  public static final String ZSTD = "ZSTD";
 
   private static final String LATE = "LATE";
 
@@ -41,8 +45,24 @@ public final class SegmentProtocol {
     return offer.start() + " " + offer.storedBytes() + " " + offer.ageMillis();
   }
 
-  static String line(SegmentOffer offer) {
-    return "+" + text(offer) + "\r\n";
+  static String line(SegmentOffer offer, boolean isInChunks) {
+    return "+" + text(offer) + (isInChunks ? " " + ZSTD : "") + "\r\n";
+  }
+
+  /** Whether the segment of this offer comes in compressed chunks. */
+  public static boolean isInChunks(String offerLine) throws IOException {
+    return List.of(fields(offerLine)).contains(ZSTD);
+  }
+
+  static String chunkLine(int bytes) {
+    return "$" + bytes + "\r\n";
+  }
+
+  public static int parseChunk(String line) throws IOException {
+    if (!line.matches("\\$[1-9]\\d{0,8}")) {
+      throw unexpected(line);
+    }
+    return Integer.parseInt(line.substring(1));
   }
 
   static String checksumLine(int crc32c) {

@@ -4,7 +4,6 @@ import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.fetch.SegmentExport;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.TimeMark;
-import dev.millrace.aof.read.FileExport;
 import dev.millrace.aof.read.SegmentPiece;
 import java.io.IOException;
 import java.util.List;
@@ -13,8 +12,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends one older segment with its write times, by the {@link SegmentProtocol}, or one base ({@link
- * BaseOffer}). It takes turns among the replicas that catch up, and never has priority.
+ * Sends one older segment with its write times, by the {@link SegmentProtocol}. It takes turns
+ * among the replicas that catch up, and never has priority.
  *
  * <p>Owned by: the thread that has its turn.
  */
@@ -42,12 +41,13 @@ public final class SegmentTransfer implements TurnTaker {
 
   private final Receiver receiver;
   private final SegmentedLog log;
-  private final FileExport export;
-  private final String offerLine;
+  private final SegmentExport export;
+  private final @Nullable LinkCompression compression;
   private final TransferThreads threads;
   private final ReplicationCounters counters;
 
   private @Nullable TransferSocket socket;
+  private @Nullable TransferEncoder encoder;
   private Stage stage = Stage.VERIFYING;
   private long keepaliveNanos;
   private final long timesUpTo;
@@ -58,53 +58,25 @@ public final class SegmentTransfer implements TurnTaker {
    * Takes ownership of {@code export}.
    *
    * @param timesUpTo the last offset whose times are sent
+   * @param compression null unless the link is compressed
    */
   public SegmentTransfer(
       Receiver receiver,
       SegmentedLog log,
       SegmentExport export,
       long timesUpTo,
+      @Nullable LinkCompression compression,
       TransferThreads threads,
       ReplicationCounters counters) {
-    this(
-        receiver,
-        log,
-        export,
-        SegmentProtocol.line(export.offer()),
-        export.offer().start(),
-        timesUpTo,
-        threads,
-        counters);
-  }
-
-  /** Takes ownership of {@code base}. */
-  public SegmentTransfer(
-      Receiver receiver,
-      SegmentedLog log,
-      BaseExport base,
-      TransferThreads threads,
-      ReplicationCounters counters) {
-    // A base has no write times, so their range is empty.
-    this(receiver, log, base, "+" + base.offer().text() + "\r\n", 1, 0, threads, counters);
-  }
-
-  private SegmentTransfer(
-      Receiver receiver,
-      SegmentedLog log,
-      FileExport export,
-      String offerLine,
-      long timesFrom,
-      long timesUpTo,
-      TransferThreads threads,
-      ReplicationCounters counters) {
-    this.offerLine = offerLine;
+    // A compressed file leaves as it is stored.
+    this.compression = export.offer().isCompressed() ? null : compression;
     this.receiver = receiver;
     this.log = log;
     this.export = export;
     this.threads = threads;
     this.counters = counters;
     this.keepaliveNanos = log.environment().nanoTime();
-    this.timesFrom = timesFrom;
+    this.timesFrom = export.offer().start();
     this.timesUpTo = timesUpTo;
   }
 
@@ -158,7 +130,7 @@ public final class SegmentTransfer implements TurnTaker {
     if (!verified(out, export.verifyStep())) {
       return Stage.VERIFYING;
     }
-    out.queue(offerLine);
+    out.queue(SegmentProtocol.line(export.offer(), compression != null));
     return Stage.TIMES;
   }
 
@@ -178,9 +150,16 @@ public final class SegmentTransfer implements TurnTaker {
     if (sentBytes == all.bytes()) {
       return Stage.PREPARING;
     }
-    sentBytes +=
-        out.sendSome(
-            new SegmentPiece(all.file(), sentBytes, all.bytes() - sentBytes, all.offset()));
+    SegmentPiece rest =
+        new SegmentPiece(
+            all.file(), all.filePosition() + sentBytes, all.bytes() - sentBytes, all.offset());
+    if (compression != null && encoder == null) {
+      encoder = new TransferEncoder(out, compression);
+      encoder.beginChunks();
+    }
+    long count = encoder == null ? out.sendSome(rest) : encoder.sendChunk(rest);
+    sentBytes += count;
+    counters.sentFromLog(count);
     return Stage.BYTES;
   }
 
@@ -210,7 +189,8 @@ public final class SegmentTransfer implements TurnTaker {
 
   private void end(@Nullable String failure) {
     String outcome = failure;
-    try (TransferSocket _ = socket) {
+    try (TransferEncoder _ = encoder;
+        TransferSocket _ = socket) {
       export.close();
     } catch (IOException e) {
       outcome = FileErrors.of(e);

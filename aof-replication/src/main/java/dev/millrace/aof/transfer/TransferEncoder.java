@@ -51,6 +51,22 @@ final class TransferEncoder implements AutoCloseable {
     return count;
   }
 
+  /** Begins a segment in the chunks of the {@link SegmentProtocol}. */
+  void beginChunks() {
+    byte[] header = Envelope.STREAM.bytes();
+    socket.queue(SegmentProtocol.chunkLine(header.length));
+    socket.queue(header);
+  }
+
+  /** As {@link #sendFrame}, in a chunk of the {@link SegmentProtocol}. */
+  int sendChunk(SegmentPiece piece) throws IOException {
+    int count = read(piece.file(), piece.filePosition(), piece.bytes());
+    encoder.frame(plain, encoded.clear());
+    socket.queue(SegmentProtocol.chunkLine(encoded.position()));
+    send(count);
+    return count;
+  }
+
   void beginBase() {
     socket.queue(Envelope.RDB.bytes());
   }

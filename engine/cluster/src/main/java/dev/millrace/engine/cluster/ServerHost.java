@@ -71,7 +71,7 @@ final class ServerHost implements Host {
 
   @Override
   public long offset() {
-    return server().replication().reportedOffset();
+    return server().replication().offset();
   }
 
   @Override

@@ -18,6 +18,8 @@ import dev.millrace.engine.following.delay.DelayAtStart;
 import dev.millrace.engine.following.delay.DelayDirectives;
 import dev.millrace.engine.following.delay.LogReread;
 import dev.millrace.engine.following.delay.StreamIntake;
+import dev.millrace.engine.following.history.BaseFirst;
+import dev.millrace.engine.following.history.BaseFirstObstacles;
 import dev.millrace.engine.following.history.HistoryFetch;
 import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.following.link.MasterCheck;
@@ -25,7 +27,6 @@ import dev.millrace.engine.following.link.MasterLinkSettings;
 import dev.millrace.engine.following.queue.CatchUpPace;
 import dev.millrace.engine.following.queue.MasterStreamQueue;
 import dev.millrace.engine.following.queue.ReplicaPosition;
-import dev.millrace.engine.following.queue.Skipping;
 import dev.millrace.engine.following.queue.StreamPipes;
 import dev.millrace.engine.following.state.ConditionFile;
 import dev.millrace.engine.following.stream.FailedCommands;
@@ -44,8 +45,6 @@ import dev.millrace.engine.following.sync.RollbackProgress;
 import dev.millrace.engine.following.sync.RollbackStart;
 import dev.millrace.engine.following.sync.SecondDatasetRoom;
 import dev.millrace.engine.following.sync.SelfRepair;
-import dev.millrace.engine.following.sync.SkipAhead;
-import dev.millrace.engine.following.sync.SkipObstacles;
 import dev.millrace.engine.following.sync.SyncSpace;
 import dev.millrace.engine.persistence.BaseRequests;
 import dev.millrace.engine.persistence.CurrentAof;
@@ -108,7 +107,7 @@ public final class Following implements AutoCloseable {
   private final Delay delay;
   private final ReplicaPosition position;
   private final KeyspaceSwap datasets;
-  private final SkipAhead skipAhead;
+  private final BaseFirst baseFirst;
   private final SelfRepair repair;
   private final MasterStreamQueue queue;
   private final RollbackProgress rollbackProgress;
@@ -183,9 +182,7 @@ public final class Following implements AutoCloseable {
             limitFile,
             dataset.clock,
             dataset.clock::fromWall);
-    Skipping skipping =
-        new Skipping(store, applier, delay, core.condition(), storage.lifeCycle()::isSound);
-    position = new ReplicaPosition(core.condition(), delay, skipping);
+    position = new ReplicaPosition(core.condition(), delay);
     queue =
         new MasterStreamQueue(
             link,
@@ -204,10 +201,11 @@ public final class Following implements AutoCloseable {
     LostMaster lostMaster =
         new LostMaster(clients, dataset.keyspace, store, core.environment()::nanoTime);
     datasets = newSwap(listeners.tracking());
-    skipAhead = newSkipAhead();
+    baseFirst = newBaseFirst();
+    replication.gapReaders().closedWhile(baseFirst::isFetchExpected);
     repair = newSelfRepair();
     LinkFollower follower = newFollower(lostMaster, linkSettings.masterCheck(), plugins);
-    follower.onStream(skipAhead::streamBegins);
+
     role =
         new ReplicaRole(
             config.replication,
@@ -245,6 +243,8 @@ public final class Following implements AutoCloseable {
         link,
         linkSettings,
         core.jobs(),
+        baseFirst,
+        core.condition().age(),
         ownership::wouldKeepHistory);
   }
 
@@ -277,17 +277,15 @@ public final class Following implements AutoCloseable {
         core.clock());
   }
 
-  private SkipAhead newSkipAhead() {
-    return new SkipAhead(
-        new SkipObstacles(
+  private BaseFirst newBaseFirst() {
+    return new BaseFirst(
+        new BaseFirstObstacles(
             core.config(), storage, core.dataset().keyspace, core.condition(), core.clients()),
-        position.skipping(),
-        queue.meter(),
-        datasets,
-        linkSettings,
-        masterSide.replication().counters(),
-        executor,
-        new SecondDatasetRoom(SystemMemory.CURRENT::availableBytes));
+        link,
+        masterSide.replication().replicas(),
+        new SecondDatasetRoom(SystemMemory.CURRENT::availableBytes)::fits,
+        datasets::countAsChanged,
+        core.clock());
   }
 
   /**
@@ -310,7 +308,7 @@ public final class Following implements AutoCloseable {
             position,
             datasets,
             storage.lifeCycle(),
-            () -> snapshots.isRunning() || delay.isStillReadingLog() || skipAhead.isUsingLog(),
+            () -> snapshots.isRunning() || delay.isStillReadingLog(),
             replication,
             dataset.clock);
     DatasetSwitch datasetSwitch = new DatasetSwitch(executor, liveDataset, aof);
@@ -347,7 +345,8 @@ public final class Following implements AutoCloseable {
             aof,
             datasetSwitch,
             lostMaster,
-            partialBase),
+            partialBase,
+            baseFirst),
         new Rejoin(executor, replication::history, rollback),
         new MasterVetting(
             ageWatch,
@@ -358,6 +357,7 @@ public final class Following implements AutoCloseable {
             dataset.keyspace::sourceFacts,
             executor),
         repair,
+        baseFirst,
         executor);
   }
 
@@ -465,6 +465,9 @@ public final class Following implements AutoCloseable {
         failover,
         out -> {
           facts.write(out, role);
+          if (role.link() != null) {
+            baseFirst.write(out);
+          }
           obstacles.write(out);
           historyFetch.write(out);
         });
@@ -493,7 +496,7 @@ public final class Following implements AutoCloseable {
   public Periodic statusJob() {
     return nowMillis -> {
       ageWatch.tick(nowMillis);
-      skipAhead.tick();
+      baseFirst.tick(nowMillis);
       repair.tick(nowMillis);
       obstacles.tick(nowMillis);
       historyFetch.tick(nowMillis);
@@ -505,7 +508,8 @@ public final class Following implements AutoCloseable {
    * FAILOVER, and updates the replica's state files.
    */
   public void endOfRound() {
-    link.acknowledgeDurable(Math.min(storage.durability().durableOffset(), queue.reportedOffset()));
+    link.acknowledgeDurable(
+        Math.min(storage.durability().durableOffset(), storage.store().stream().offset()));
     failover.endOfRound();
     ageWatch.update();
     stuckFile.writeIfDue();
@@ -527,7 +531,7 @@ public final class Following implements AutoCloseable {
   /** Closes the master link at shutdown. Must not be called on the executor thread. */
   public void stop() throws InterruptedException {
     role.stop(executor);
-    skipAhead.stop();
+
     executor.run(historyFetch::cancel);
     executor.run(ageWatch::stop);
   }

@@ -3,6 +3,7 @@ package dev.millrace.engine.following;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.resync.BaseTrailer;
 import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.following.history.BaseFirst;
 import dev.millrace.engine.following.link.BaseResumer;
 import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.following.link.MasterConnection;
@@ -18,8 +19,7 @@ import dev.millrace.engine.following.sync.Rejoin;
 import dev.millrace.engine.following.sync.SelfRepair;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import java.io.IOException;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +29,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Runs on: the master link thread.
  */
 final class LinkFollower implements MasterLink.Follower, BaseResumer {
-  private static final long REPLAY_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private final StreamOwnership stream;
   private final CurrentLink link;
@@ -39,10 +38,8 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   private final Rejoin rejoin;
   private final MasterVetting vetting;
   private final SelfRepair repair;
+  private final BaseFirst baseFirst;
   private final ExecutorCalls executor;
-
-  // Called on the executor thread.
-  private BiConsumer<MasterLink, StreamPace.Master> streamBegins = (_, _) -> {};
 
   // Set and called on the executor thread.
   private Consumer<Boolean> failoverAnswered = accepted -> {};
@@ -56,7 +53,9 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
       Rejoin rejoin,
       MasterVetting vetting,
       SelfRepair repair,
+      BaseFirst baseFirst,
       ExecutorCalls executor) {
+    this.baseFirst = baseFirst;
     this.stream = stream;
     this.link = link;
     this.queue = queue;
@@ -68,11 +67,6 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
     this.executor = executor;
   }
 
-  /** Sets what runs when the stream of the current link's new connection begins. */
-  void onStream(BiConsumer<MasterLink, StreamPace.Master> listener) {
-    streamBegins = listener;
-  }
-
   /** Sets the callback for the reply to PSYNC FAILOVER. Executor thread only. */
   void onFailoverAnswer(Consumer<Boolean> answered) {
     failoverAnswered = answered;
@@ -80,27 +74,16 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
 
   @Override
   public MasterLink.Position position(MasterLink from) throws InterruptedException {
-    // The rules on lost data, and a rollback, need the dataset of the offset that is sent.
-    while (executor.call(() -> isReplayingSkipped(from))) {
-      executor.environment().sleep(REPLAY_POLL_NANOS);
-    }
     return executor.call(() -> {
       // Change nothing for a link that is no longer current. Its thread can still call this method
       // after a promotion, or after a new link has started.
       if (link.is(from)) {
+        queue.applyAll();
         position.reconfigureDelay();
         queue.restart();
       }
       return from.asksForFailover() ? stream.failoverPosition() : stream.psyncPosition();
     });
-  }
-
-  private boolean isReplayingSkipped(MasterLink from) {
-    if (!link.is(from)) {
-      return false;
-    }
-    queue.applyAll();
-    return position.skipping().state().isBehind();
   }
 
   @Override
@@ -112,6 +95,11 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
 
   @Override
   public IOException outOfSpace(MasterLink from, IOException cause) {
+    if (from.isBaseFirst()) {
+      // The stream itself may still fit.
+      executor.submit(baseFirst::failed);
+      return cause;
+    }
     return vetting.outOfSpace(from, cause);
   }
 
@@ -144,6 +132,20 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   }
 
   @Override
+  public List<String> returnOptions(MasterLink from) throws InterruptedException {
+    return vetting.isMillrace(from) ? executor.call(baseFirst::options) : List.of();
+  }
+
+  @Override
+  public void onBaseFirst(MasterLink from, ReplicationId id, long baseOffset)
+      throws IOException, InterruptedException {
+    continueUnder(from, id);
+    if (!executor.call(() -> link.is(from) && baseFirst.begins(baseOffset))) {
+      throw new IOException("this replica cannot take the base at offset " + baseOffset + " first");
+    }
+  }
+
+  @Override
   public void failoverAnswered(MasterLink from, boolean accepted) throws InterruptedException {
     executor.call(() -> {
       if (link.is(from)) {
@@ -156,6 +158,12 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   @Override
   public void onPartialResync(MasterLink from, @Nullable ReplicationId id)
       throws InterruptedException {
+    continueUnder(from, id);
+    fullSyncs.discardPartialBase(from);
+  }
+
+  private void continueUnder(MasterLink from, @Nullable ReplicationId id)
+      throws InterruptedException {
     vetting.accepted(from);
     executor.call(() -> {
       if (link.is(from)) {
@@ -166,7 +174,6 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
       }
       return true;
     });
-    fullSyncs.discardPartialBase(from);
   }
 
   @Override
@@ -205,7 +212,7 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
       MasterLink.StreamSink sink = queue.open(from, master, offset);
       if (link.is(from)) {
         position.condition().synced();
-        streamBegins.accept(from, master);
+        baseFirst.streamBegins(from, master == StreamPace.Master.MILLRACE);
       }
       return sink;
     });

@@ -81,7 +81,7 @@ final class MasterFacts {
       out.field("master_link_compression", "zstd");
     }
     rollback.write(out);
-    queue.writeSkipping(out);
+
     String stuckReason = condition.stuckReason();
     if (stuckReason != null) {
       out.field("repl_stuck", 1);
@@ -125,7 +125,7 @@ final class MasterFacts {
     out.field("master_last_io_seconds_ago", link.silentSeconds());
     out.field("master_sync_in_progress", syncing ? 1 : 0);
     out.field("slave_read_repl_offset", stream.offset() + queue.waitingBytes());
-    out.field("slave_repl_offset", queue.reportedOffset());
+    out.field("slave_repl_offset", stream.offset());
     if (syncing) {
       out.field("master_sync_total_bytes", Math.max(0, link.rdbBytes()));
       out.field("master_sync_read_bytes", link.rdbBytesRead());

@@ -17,7 +17,7 @@ record ObstacleReport(CurrentLink link, Role role) implements Periodic {
   public void tick(long nowMillis) {
     MasterLink open = link.get();
     if (open != null) {
-      open.acks().writable(role.writeObstacle() == null && !role.isBehindAof());
+      open.acks().writable(role.writeObstacle() == null);
     }
   }
 

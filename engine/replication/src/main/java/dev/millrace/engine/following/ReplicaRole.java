@@ -163,17 +163,6 @@ final class ReplicaRole implements Role {
   }
 
   @Override
-  public boolean isBehindAof() {
-    return position.skipping().state().isBehind();
-  }
-
-  @Override
-  public void afterApplyingAof(Runnable then) {
-    position.skipping().cancel("this replica is about to be promoted");
-    position.skipping().whenApplied(then);
-  }
-
-  @Override
   public void startNewHistory() {
     stream.startNewHistory();
     LOG.info(

@@ -81,6 +81,7 @@ public final class Bases {
   private @Nullable GrowingBase growing;
   private @Nullable BaseInfo lastAdopted;
   private long bytesDuringLast;
+  private long datasetBytesOfLast;
   private boolean taking;
   private boolean standalone;
   private boolean cancelled;
@@ -205,8 +206,8 @@ public final class Bases {
     RdbHeader rdbHeader = header.apply(offset).withFirstField(NONCE_AUX, nonce);
     lastPoint = rdbHeader.replication();
     long expectedBytes = expectedBytes(log, offset);
-    GrowingBase base =
-        new GrowingBase(log, offset, snapshots.datasetBytes(), snapshots.hasExpiringFields());
+    long datasetBytes = snapshots.datasetBytes();
+    GrowingBase base = new GrowingBase(log, offset, datasetBytes, snapshots.hasExpiringFields());
     growing = log.isInMemory() ? null : base;
     DraftStore store = new DraftStore(() -> base.create(expectedBytes));
     snapshots.start(
@@ -214,7 +215,7 @@ public final class Bases {
         fileAt(offset),
         rdbHeader,
         () -> store.adopt(BaseDraft::adopt),
-        outcome -> ended(log, Objects.requireNonNull(pin), outcome));
+        outcome -> ended(log, Objects.requireNonNull(pin), datasetBytes, outcome));
     listeners.add(listener);
     listener.snapshotAt(offset);
   }
@@ -235,6 +236,16 @@ public final class Bases {
    */
   public boolean isLikelyToFit(SegmentedLog log) {
     return expectedBytes(log, log.writtenOffset()) < log.retention().roomBytes();
+  }
+
+  /** The size of a base written now: that of the last one, and what the dataset has grown by. */
+  public long likelyBytes(SegmentedLog log) {
+    long atMost = expectedBytes(log, log.writtenOffset());
+    BaseInfo last = lastAdopted;
+    return last == null || !log.bases().contains(last)
+        ? atMost
+        : Math.min(
+            atMost, last.bytes() + Math.max(0, snapshots.datasetBytes() - datasetBytesOfLast));
   }
 
   private long expectedBytes(SegmentedLog log, long offset) {
@@ -294,7 +305,7 @@ public final class Bases {
     return true;
   }
 
-  private void ended(SegmentedLog log, Pin pin, SnapshotOutcome outcome) {
+  private void ended(SegmentedLog log, Pin pin, long datasetBytes, SnapshotOutcome outcome) {
     ended(outcome);
     List<Listener> toNotify = List.copyOf(listeners);
     listeners.clear();
@@ -308,6 +319,7 @@ public final class Bases {
       toNotify.forEach(listener -> listener.failed(reason(outcome)));
     } else {
       lastAdopted = base;
+      datasetBytesOfLast = datasetBytes;
       bytesDuringLast = Math.max(0, log.writtenOffset() - base.offset());
       toNotify.forEach(listener -> listener.adopted(base));
     }

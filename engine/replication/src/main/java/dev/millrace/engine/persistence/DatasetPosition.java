@@ -33,7 +33,6 @@ public final class DatasetPosition {
   private final ReplicaCondition condition;
   private ReplicationHistory history;
   private @Nullable Applied delayed;
-  private SkipState skipState = SkipState.NONE;
 
   /** Starts at the end of {@code stream}, with a new replication ID. */
   public DatasetPosition(
@@ -56,22 +55,6 @@ public final class DatasetPosition {
   /** The replication offset of the dataset. */
   public long offset() {
     return delayed == null ? stream.offset() : delayed.appliedOffset();
-  }
-
-  /**
-   * The offset that a replica acknowledges and shows. A delayed replica goes by what it has
-   * received, and any other by what it has applied.
-   */
-  public long reportedOffset() {
-    return skipState.isBehind() ? offset() : stream.offset();
-  }
-
-  public SkipState skipState() {
-    return skipState;
-  }
-
-  public void skipState(SkipState next) {
-    skipState = next;
   }
 
   boolean lacksOlderKeys() {
@@ -128,7 +111,7 @@ public final class DatasetPosition {
    * start at the snapshot's offset.
    */
   public boolean mayTakeBase() {
-    return mayBeSaved() && !skipState.awaitsBase() && (delayed == null || delayed.isAtSegmentEnd());
+    return mayBeSaved() && (delayed == null || delayed.isAtSegmentEnd());
   }
 
   /**

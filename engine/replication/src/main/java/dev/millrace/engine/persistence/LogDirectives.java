@@ -96,9 +96,6 @@ final class LogDirectives {
    */
   private void appendonlyChanged() throws ConfigException {
     if (!settings.appendonly.value()) {
-      if (position.skipState().isBehind()) {
-        throw new ConfigException("the catch-up needs the AOF: try again when it has ended");
-      }
       if (position.isDelayed()) {
         throw new ConfigException(
             "repl-apply-delay requires the AOF: set repl-apply-delay to 0 first");

@@ -128,7 +128,6 @@ final class Rewrites implements Slice {
   private boolean mayStart() {
     return !snapshots.isRunning()
         && !isShuttingDown.getAsBoolean()
-        && !store.position().skipState().awaitsBase()
         && requests.mayAddAutomatic()
         && !requests.isBaseQueued()
         && !store.log().require().isInMemory();

@@ -82,6 +82,11 @@ public final class WriteTimes {
       if (stream.isFollowing() && restorable == stream.restartOffset()) {
         // A full sync has replaced the AOF. The former dataset's times would date the new one.
         update((file, _) -> file.delete());
+      } else if (log != null
+          && !log.gaps().isEmpty()
+          && log.held().start() == stream.restartOffset()) {
+        // Without a mark, the base after a gap would pass for as old as the last write before it.
+        bursts.markNow(TimeMark.Origin.LATE_RECEIPT);
       }
       restorableSeen = -1;
       firstSeen = -1;
@@ -194,7 +199,7 @@ public final class WriteTimes {
 
   private void store(TimeMark mark) {
     update((file, log) -> {
-      file.append(mark, log.held().start());
+      file.append(mark, log.oldestOffset());
       TimeMark servable = oldestServable;
       // Appending has dropped any marks beyond the new one.
       if (servable == null

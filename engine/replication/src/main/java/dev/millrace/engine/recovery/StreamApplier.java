@@ -14,7 +14,6 @@ import dev.millrace.engine.pipeline.Unsupported;
 import dev.millrace.engine.protocol.ReplyWriter;
 import dev.millrace.engine.protocol.Request;
 import java.io.IOException;
-import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -35,8 +34,6 @@ public final class StreamApplier {
 
   /** Replies are discarded together, because that returns a buffer to its pool. */
   private static final int REPLY_BYTES_MAX = 2048;
-
-  private static final Set<String> OUTSIDE_DATASET = Set.of("select", "ping", "replconf");
 
   /** Where a stream comes from: decides what a failed command means, and records the progress. */
   public interface Source {
@@ -143,40 +140,6 @@ public final class StreamApplier {
     } finally {
       reply.truncate(0);
       keyspace.expiryMode(before);
-    }
-  }
-
-  /**
-   * Passes over a batch up to the index {@code end}, and runs only the commands that carry state
-   * outside the dataset: SELECT, a PING with an argument, and REPLCONF.
-   */
-  public void skip(StreamBatch batch, int end) throws IOException {
-    TransactionHead head = batch.head();
-    if (head != null && end > 0) {
-      head.decode(commands -> runOutsideDataset(commands, commands.end()));
-    }
-    try {
-      runOutsideDataset(batch, end);
-      reportUpTo(batch, end);
-    } finally {
-      reply.truncate(0);
-    }
-  }
-
-  private void runOutsideDataset(StreamBatch batch, int end) throws IOException {
-    for (int i = batch.next(); i < end; i++) {
-      if (batch.command(i) instanceof Command command
-          && !command.isWrite()
-          && OUTSIDE_DATASET.contains(command.name())) {
-        batch.select(i, request);
-        long errorsBefore = reply.errors();
-        long _ =
-            dispatcher.replay(
-                client, request, clockMillis.getAsLong(), environment.nanoTime(), true);
-        if (reply.errors() != errorsBefore && command.name().equals("select")) {
-          source.misdirected("a SELECT of a database that this server lacks", false);
-        }
-      }
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.millrace.engine.recovery;
 
+import dev.millrace.aof.files.ScratchFile;
 import dev.millrace.aof.files.Volume;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.format.TimeSearch;
@@ -216,24 +217,36 @@ public final class WriteTimesFile implements ReplayTimes {
     return upTo;
   }
 
-  /** Begins the records of a segment that is added before the AOF's first one. */
-  public Older older() {
-    return new Older();
+  /**
+   * Begins the records of a segment that is added before the AOF's first one.
+   *
+   * @param gapStart the records up to this offset belong to the files before a gap; -1 if none
+   */
+  public Older older(long gapStart) throws IOException {
+    return new Older(gapStart);
   }
 
-  /** Collects records in a temporary file, which then becomes the start of this one. */
+  /** Collects records in a temporary file, and then puts them into this one. */
   public final class Older implements AutoCloseable {
-    private final Path temporary = path.resolveSibling("times.older");
+    private final long gapStart;
+    private final long gapStartMillis;
     private @Nullable FileChannel file;
     private long count;
     private long lastOffset;
 
-    private Older() {}
+    private Older(long gapStart) throws IOException {
+      this.gapStart = gapStart;
+      TimeMark last = lastBefore(TimeMark::offset, gapStart + 1);
+      this.gapStartMillis = last == null ? Long.MIN_VALUE : last.millis();
+    }
 
     /** Adds the next record, in offset order. Any thread. */
     public void add(TimeMark mark) throws IOException {
+      if (mark.offset() <= gapStart && mark.millis() <= gapStartMillis) {
+        return;
+      }
       if (file == null) {
-        file = create(temporary);
+        file = ScratchFile.open(path.getParent());
       }
       write(file, count++, mark);
       lastOffset = mark.offset();
@@ -244,14 +257,22 @@ public final class WriteTimesFile implements ReplayTimes {
       if (file == null) {
         return;
       }
-      file.position(count * RECORD_BYTES);
-      try (FileChannel newer = FileChannel.open(path, StandardOpenOption.READ)) {
-        copyRest(newer, countBefore(newer, lastOffset + 1) * RECORD_BYTES, file);
-      } catch (NoSuchFileException _) {
-        // Nothing has been recorded yet.
+      Path merged = path.resolveSibling("times.older");
+      try (FileChannel own =
+              FileChannel.open(
+                  path,
+                  StandardOpenOption.CREATE,
+                  StandardOpenOption.READ,
+                  StandardOpenOption.WRITE);
+          FileChannel copy = create(merged)) {
+        copy(own, 0, countBefore(own, gapStart + 1) * RECORD_BYTES, copy);
+        copy(file, 0, file.size(), copy);
+        copy(own, countBefore(own, lastOffset + 1) * RECORD_BYTES, own.size(), copy);
+        copy.force(false);
+        Files.move(merged, path, StandardCopyOption.ATOMIC_MOVE);
+      } finally {
+        Files.deleteIfExists(merged);
       }
-      file.force(false);
-      Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
       Volume.of(path).syncDirectory(Objects.requireNonNull(path.getParent()));
     }
 
@@ -259,7 +280,6 @@ public final class WriteTimesFile implements ReplayTimes {
     public void close() throws IOException {
       if (file != null) {
         file.close();
-        Files.deleteIfExists(temporary);
       }
     }
   }
@@ -271,7 +291,7 @@ public final class WriteTimesFile implements ReplayTimes {
   private void keepFrom(FileChannel file, long position) throws IOException {
     Path shorter = path.resolveSibling("times.new");
     try (FileChannel copy = create(shorter)) {
-      copyRest(file, position, copy);
+      copy(file, position, file.size(), copy);
       copy.force(false);
     }
     Files.move(shorter, path, StandardCopyOption.ATOMIC_MOVE);
@@ -285,10 +305,10 @@ public final class WriteTimesFile implements ReplayTimes {
         StandardOpenOption.WRITE);
   }
 
-  private static void copyRest(FileChannel file, long position, FileChannel copy)
+  private static void copy(FileChannel file, long from, long to, FileChannel copy)
       throws IOException {
-    for (long at = position; at < file.size(); ) {
-      at += file.transferTo(at, file.size() - at, copy);
+    for (long at = from; at < to; ) {
+      at += file.transferTo(at, to - at, copy);
     }
   }
 

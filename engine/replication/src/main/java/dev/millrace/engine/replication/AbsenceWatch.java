@@ -131,7 +131,7 @@ final class AbsenceWatch {
     if (!isSteppingDown && !isJustPromoted && !absent.all().isEmpty() && isCheckDue(nowMillis)) {
       checkedMillis = nowMillis;
       checkedOffset = replication.offset();
-      ResyncSources sources = replication.resyncs().sources();
+      ResyncSources sources = replication.resyncs().expectedSources();
       absent.update(replica -> report(replica, outlook(replica, sources, nowMillis), sources));
     }
     if (isLogKept.getAsBoolean()) {
@@ -159,13 +159,15 @@ final class AbsenceWatch {
     PromotableStockReplicas stock = replication.stockReplicas();
     // The AOF serves such a replica for seconds at most, so only the backlog counts for it.
     boolean isPromotable = stock.includes(replica, nowMillis);
+    long onDiskFrom =
+        log != null && replication.gapReaders().isAwaited(replica.offset())
+            ? log.retention().firstOffset()
+            : replica.offset();
     return Outlook.of(
         replica,
         sources,
         isPromotable ? stock::decideCautiously : ResyncPolicy::decide,
-        log == null || isPromotable
-            ? null
-            : log.retention().headroom(replica.offset(), sources.end()),
+        log == null || isPromotable ? null : log.retention().headroom(onDiskFrom, sources.end()),
         replication.claims().graceOf(replica, sources.end(), nowMillis),
         backlogBytes.getAsLong(),
         window.bytesPerSecond(nowMillis));
@@ -236,7 +238,7 @@ final class AbsenceWatch {
     window.writeInfo(out);
     List<AbsentReplica> all = absent.all();
     out.field("absent_replicas", all.size());
-    ResyncSources sources = replication.resyncs().sources();
+    ResyncSources sources = replication.resyncs().expectedSources();
     for (int i = 0; i < all.size(); i++) {
       AbsentReplica replica = all.get(i);
       Outlook outlook = outlook(replica, sources, nowMillis);

@@ -1,5 +1,6 @@
 package dev.millrace.engine.replication;
 
+import dev.millrace.aof.resync.BaseFirstTerms;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.config.ReplicaOf;
 
@@ -14,6 +15,7 @@ import dev.millrace.engine.config.ReplicaOf;
  *     ReplicasFile}
  * @param reported the state that the server log last reported for the replica
  * @param isStock whether this process has seen it to be a Redis or Valkey server
+ * @param gapStart the offset from which it has yet to fetch the stream, or {@code NO_GAP}
  */
 record AbsentReplica(
     ReplicaOf address,
@@ -22,7 +24,8 @@ record AbsentReplica(
     long sentOffset,
     long sinceMillis,
     Outlook.State reported,
-    boolean isStock) {
+    boolean isStock,
+    long gapStart) {
 
   /**
    * The AOF keeps data that was sent to a replica until the replica acknowledges it, but at most
@@ -31,11 +34,25 @@ record AbsentReplica(
    */
   private static final long UNACKNOWLEDGED_BYTES_MAX = 512L << 20;
 
+  /** The position of a replica that has no gap. */
+  AbsentReplica(
+      ReplicaOf address,
+      ReplicationId id,
+      long offset,
+      long sentOffset,
+      long sinceMillis,
+      Outlook.State reported,
+      boolean isStock) {
+    this(address, id, offset, sentOffset, sinceMillis, reported, isStock, BaseFirstTerms.NO_GAP);
+  }
+
   /** The lowest offset that the replica may request. */
   long neededOffset() {
-    return sentOffset == Long.MAX_VALUE
-        ? offset
-        : Math.max(offset, sentOffset - UNACKNOWLEDGED_BYTES_MAX);
+    return Math.min(
+        gapStart,
+        sentOffset == Long.MAX_VALUE
+            ? offset
+            : Math.max(offset, sentOffset - UNACKNOWLEDGED_BYTES_MAX));
   }
 
   /** Whether the peer is a real replica server. Backup tools and slot imports announce no port. */
@@ -49,15 +66,17 @@ record AbsentReplica(
   }
 
   AbsentReplica withSince(long millis) {
-    return new AbsentReplica(address, id, offset, sentOffset, millis, reported, isStock);
+    return new AbsentReplica(address, id, offset, sentOffset, millis, reported, isStock, gapStart);
   }
 
   AbsentReplica withOffset(long acknowledged) {
-    return new AbsentReplica(address, id, acknowledged, sentOffset, sinceMillis, reported, isStock);
+    return new AbsentReplica(
+        address, id, acknowledged, sentOffset, sinceMillis, reported, isStock, gapStart);
   }
 
   AbsentReplica withReported(Outlook.State state) {
-    return new AbsentReplica(address, id, offset, sentOffset, sinceMillis, state, isStock);
+    return new AbsentReplica(
+        address, id, offset, sentOffset, sinceMillis, state, isStock, gapStart);
   }
 
   /**
@@ -66,6 +85,7 @@ record AbsentReplica(
    * server keeps sending after the entry is saved.
    */
   AbsentReplica afterCrash(long nowMillis) {
-    return new AbsentReplica(address, id, offset, Long.MAX_VALUE, nowMillis, reported, isStock);
+    return new AbsentReplica(
+        address, id, offset, Long.MAX_VALUE, nowMillis, reported, isStock, gapStart);
   }
 }

@@ -78,6 +78,15 @@ final class BaseResumptions {
     return new Result(decision, null);
   }
 
+  /** The rest of the replica's partial base, if that lies after {@code offset} and may resume. */
+  @Nullable BaseFile resumedAfter(
+      long offset, Replica replica, ResyncDecision decision, ResyncSources sources) {
+    BasePart part = replica.options().partialBase();
+    return part == null || part.base().offset() <= offset
+        ? null
+        : decide(replica, decision, sources).rest();
+  }
+
   private static ResyncDecision decide(
       ResyncDecision full, BasePart part, BaseFile held, ResyncSources sources) {
     BaseIdentity identity = held.identityUnder(part.base().id());

@@ -4,6 +4,7 @@ import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.core.BaseInfo;
 import dev.millrace.aof.core.Pin;
 import dev.millrace.aof.resync.BasePart;
+import dev.millrace.aof.resync.BaseSources;
 import dev.millrace.aof.transfer.BaseFile;
 import dev.millrace.aof.transfer.GrowingBase;
 import dev.millrace.engine.keyspace.SkippedData;
@@ -67,6 +68,17 @@ public final class FullSyncs implements Slice {
       return false;
     }
 
+    /**
+     * The replica shares a running snapshot only if at most this many bytes were written since the
+     * snapshot began. It gets those writes right after the snapshot. If more was written, it waits
+     * for the next snapshot.
+     *
+     * @param end the stream's offset at its request
+     */
+    default long sharedBytesMax(long end) {
+      return 1 << 20;
+    }
+
     /** See {@link Replica#needsCurrentBase()}. */
     boolean needsCurrentBase();
 
@@ -84,13 +96,6 @@ public final class FullSyncs implements Slice {
     /** Called when no snapshot could be produced, even after {@link #ready} with a growing base. */
     void failed(String reason);
   }
-
-  /**
-   * A new replica shares a running snapshot only if at most this many bytes were written since the
-   * snapshot began. The replica gets those writes right after the snapshot. If more was written,
-   * the replica waits for the next snapshot.
-   */
-  private static final long SHARE_GAP_BYTES_MAX = 1 << 20;
 
   /** Decides whether replicas are sent a base before it is complete. */
   @FunctionalInterface
@@ -214,8 +219,8 @@ public final class FullSyncs implements Slice {
   /**
    * Requests a snapshot for a full sync, and notifies {@code waiter} as soon as one is ready.
    *
-   * @param rest if the replica is resuming a transfer, the part of the snapshot that it still
-   *     lacks; otherwise null
+   * @param rest a base that is already chosen, or the part of one that the replica still lacks;
+   *     otherwise null
    */
   void request(Waiter waiter, @Nullable BaseFile rest) {
     if (stream.isFollowing() && (skipped.isAllowed() || !skipped.isEmpty())) {
@@ -334,24 +339,58 @@ public final class FullSyncs implements Slice {
     for (Pending pending : List.copyOf(queue)) {
       if (pending.waiter.isRdbOnly()
           ? isCurrent(snapshotOffset, pending.offset)
-          : pending.offset - snapshotOffset <= SHARE_GAP_BYTES_MAX) {
+          : pending.offset - snapshotOffset <= pending.waiter.sharedBytesMax(pending.offset)) {
         queue.remove(pending);
         bases.join(new BaseListener(pending.waiter, null));
       }
     }
   }
 
-  private boolean serveNewest(Waiter waiter, boolean evenIfOld) {
+  /** The bases that a replica at this offset could get first. */
+  BaseSources basesAfter(long offset) {
+    BaseInfo newest = sendableBase();
+    boolean mayWrite =
+        log.isRunning()
+            && !log.require().isInMemory()
+            && stream.changesEnd() > offset
+            && source == Source.NEW_BASE
+            && mayTakeBase()
+            && !lifeCycle.isFailing()
+            && bases.isLikelyToFit(log.require());
+    return new BaseSources(
+        newest == null ? BaseSources.NONE : newest.offset(),
+        newest == null ? 0 : newest.bytes(),
+        mayWrite ? bases.likelyBytes(log.require()) : BaseSources.NONE);
+  }
+
+  /** The newest base, which the caller must close; null if it cannot be sent. */
+  @Nullable BaseFile pinNewest() {
+    BaseInfo newest = sendableBase();
+    return newest == null ? null : pin(newest);
+  }
+
+  private @Nullable BaseFile pin(BaseInfo base) {
+    Pin pin = log.require().pinForReader(base.offset());
+    return pin == null ? null : BaseFile.of(log.require(), base, pin);
+  }
+
+  private @Nullable BaseInfo sendableBase() {
     List<BaseInfo> all = bases();
     if (all.isEmpty() || !lifeCycle.maySendBase()) {
-      return false;
+      return null;
     }
     // Do not reuse the AOF's base snapshot if the AOF needs repair. An AOF that is kept in memory
     // has no reusable snapshot either, because it frees each snapshot after sending it.
-    if (log.require().isInMemory() || log.require().checks().needsRepair()) {
+    return log.require().isInMemory() || log.require().checks().needsRepair()
+        ? null
+        : all.getFirst();
+  }
+
+  private boolean serveNewest(Waiter waiter, boolean evenIfOld) {
+    BaseInfo newest = sendableBase();
+    if (newest == null) {
       return false;
     }
-    BaseInfo newest = all.get(0);
     // Any other base may be a copy of a foreign file, in a version that the replica cannot read.
     boolean isReusable = bases.wrote(newest) && newest.offset() >= stream.changesEnd();
     if (!evenIfOld && !isReusable && mayTakeBase()) {
@@ -367,12 +406,12 @@ public final class FullSyncs implements Slice {
     if (database == Bases.UNKNOWN_DATABASE && waiter.mustKnowDatabase()) {
       return false;
     }
-    Pin pin = log.require().pinForReader(newest.offset());
-    if (pin == null) {
+    BaseFile file = pin(newest);
+    if (file == null) {
       return false;
     }
-    waiter.snapshotAt(newest.offset(), database);
-    waiter.ready(BaseFile.of(log.require(), newest, pin));
+    waiter.snapshotAt(file.offset(), database);
+    waiter.ready(file);
     return true;
   }
 

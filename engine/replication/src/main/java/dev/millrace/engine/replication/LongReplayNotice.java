@@ -41,7 +41,7 @@ final class LongReplayNotice {
       state = State.LOGGED;
       LOG.info(
           "The partial resync of replica {} sends {}, although the whole dataset takes {}. Unless the"
-              + " replica skips to a base, a full sync may be faster: {} sets the gap from which a replica gets one. This is"
+              + " replica can take a base first, a full sync may be faster: {} sets the gap from which a replica gets one. This is"
               + " logged only once.",
           replica.name(),
           InfoWriter.human(missedBytes),

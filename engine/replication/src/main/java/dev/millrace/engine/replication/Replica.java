@@ -1,5 +1,6 @@
 package dev.millrace.engine.replication;
 
+import dev.millrace.aof.resync.BaseFirstTerms;
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.transfer.BaseFile;
 import dev.millrace.backlog.ReplicationId;
@@ -95,6 +96,9 @@ public final class Replica {
   private PositionState positionState = PositionState.UNKNOWN;
   private boolean isWritable = true;
   private long ackOffset;
+  private long gapStart = BaseFirstTerms.NO_GAP;
+  // Its own offset while a base that comes first is on its way; otherwise -1.
+  private long offsetBeforeBase = -1;
   private long durableOffset = -1;
   private long ackMillis;
   private long queuedMillis;
@@ -265,9 +269,24 @@ public final class Replica {
     durableOffset = Math.max(durableOffset, durable);
     ackMillis = nowMillis;
     positionState = PositionState.KNOWN;
+    offsetBeforeBase = -1;
     if (sender != null) {
       sender.acknowledged();
     }
+  }
+
+  /** Records that the replica is at this offset, and gets a later base first. */
+  void returnsFrom(long offset) {
+    offsetBeforeBase = offset;
+  }
+
+  /** The offset from which the replica has yet to fetch the stream, or {@code NO_GAP}. */
+  long gapStart() {
+    return gapStart;
+  }
+
+  void gapStart(long offset) {
+    gapStart = offset;
   }
 
   /** Whether the replica has acknowledged an offset on this connection. */
@@ -320,18 +339,27 @@ public final class Replica {
    * null if there is none.
    */
   @Nullable AbsentReplica position() {
-    if (positionState == PositionState.UNKNOWN || state != State.ONLINE || followedId == null) {
-      return null;
+    if (offsetBeforeBase >= 0) {
+      // It may have loaded the base, and so may ask for any later offset.
+      return positionAt(offsetBeforeBase, Long.MAX_VALUE);
     }
-    long sent = Math.max(ackOffset, sender == null ? 0 : sender.sentOffset());
-    return new AbsentReplica(
-        new ReplicaOf(address(), isServer() ? options.listeningPort() : 0),
-        followedId,
-        ackOffset,
-        sent,
-        ackMillis,
-        Outlook.State.RESUMABLE,
-        isStock());
+    return positionState == PositionState.UNKNOWN || state != State.ONLINE
+        ? null
+        : positionAt(ackOffset, Math.max(ackOffset, sender == null ? 0 : sender.sentOffset()));
+  }
+
+  private @Nullable AbsentReplica positionAt(long offset, long sent) {
+    return followedId == null
+        ? null
+        : new AbsentReplica(
+            new ReplicaOf(address(), isServer() ? options.listeningPort() : 0),
+            followedId,
+            offset,
+            sent,
+            ackMillis,
+            Outlook.State.RESUMABLE,
+            isStock(),
+            gapStart);
   }
 
   /** As {@link #position}, but null for a tool, and for a connection that is stale. */

@@ -22,9 +22,16 @@ final class ReplicaClaims {
   private final CurrentAof log;
   private final LongSupplier graceMillis;
   private final UnloadedBases bases;
+  private final GapReaders gapReaders;
 
-  ReplicaClaims(Replicas replicas, CurrentAof log, LongSupplier graceMillis, UnloadedBases bases) {
+  ReplicaClaims(
+      Replicas replicas,
+      CurrentAof log,
+      LongSupplier graceMillis,
+      UnloadedBases bases,
+      GapReaders gapReaders) {
     this.bases = bases;
+    this.gapReaders = gapReaders;
     this.replicas = replicas;
     this.log = log;
     this.graceMillis = graceMillis;
@@ -57,7 +64,7 @@ final class ReplicaClaims {
       return;
     }
     open.retention().baseClaims().set(onBases);
-    List<Claim> claims = new ArrayList<>();
+    List<Claim> claims = new ArrayList<>(gapReaders.claims());
     for (Replica replica : replicas.attached()) {
       AbsentReplica position = replica.position();
       if (position != null) {

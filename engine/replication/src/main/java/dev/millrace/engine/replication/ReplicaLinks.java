@@ -48,6 +48,7 @@ public final class ReplicaLinks implements Periodic {
   private final ResyncAudit audit;
   private final RdbChannels rdbChannels;
   private final CommandBoundaries boundaries;
+  private final GapReaders gapReaders;
   private final SegmentRequests segmentRequests;
   private final Resyncs resyncs;
   private final ReplicaClaims claims;
@@ -82,7 +83,9 @@ public final class ReplicaLinks implements Periodic {
     this.durability = durability;
     this.stockReplicas = stockReplicas;
     this.unloadedBases = new UnloadedBases(replicas, stream::offset);
-    this.claims = new ReplicaClaims(replicas, feeds.log(), settings::graceMillis, unloadedBases);
+    this.gapReaders = new GapReaders(feeds.log(), stream);
+    this.claims =
+        new ReplicaClaims(replicas, feeds.log(), settings::graceMillis, unloadedBases, gapReaders);
     BaseResumptions resumptions =
         new BaseResumptions(
             feeds.log(),
@@ -104,7 +107,8 @@ public final class ReplicaLinks implements Periodic {
             audit,
             ring);
     this.boundaries = new CommandBoundaries(feeds.backlog(), feeds.threads(), ring);
-    this.segmentRequests = new SegmentRequests(feeds, position::history, clients, ring::submit);
+    this.segmentRequests =
+        new SegmentRequests(feeds, position::history, clients, settings, ring::submit);
     this.resyncs =
         new Resyncs(
             this,
@@ -149,9 +153,8 @@ public final class ReplicaLinks implements Periodic {
     position.history(value);
   }
 
-  /** See {@link DatasetPosition#reportedOffset}. */
-  public long reportedOffset() {
-    return position.reportedOffset();
+  long nowMillis() {
+    return clockMillis.getAsLong();
   }
 
   Clients clients() {
@@ -313,6 +316,11 @@ public final class ReplicaLinks implements Periodic {
     replicas.forgetNode(address, clockMillis.getAsLong());
   }
 
+  /** The readers that wait for a part of the stream that this replica has yet to fetch. */
+  public GapReaders gapReaders() {
+    return gapReaders;
+  }
+
   /** Serves the replicas that fetch older segments. */
   SegmentRequests segmentRequests() {
     return segmentRequests;
@@ -396,6 +404,7 @@ public final class ReplicaLinks implements Periodic {
     segmentRequests.closeAll();
     rdbChannels.closeAll();
     boundaries.closeAll();
+    gapReaders.closeAll();
   }
 
   /** Like {@link #closeReplicas}, but the replicas are first sent the rest of the stream. */
@@ -417,6 +426,7 @@ public final class ReplicaLinks implements Periodic {
     segmentRequests.closeAll();
     rdbChannels.closeAll();
     boundaries.closeAll();
+    gapReaders.closeAll();
   }
 
   private static void abort(Replica replica) {
@@ -485,6 +495,7 @@ public final class ReplicaLinks implements Periodic {
       if (resync != null && !RdbChannels.isRdbOnlyTransfer(replica)) {
         audit.lost(resync, sender == null ? 0 : sender.sentOffset());
       }
+      gapReaders.disconnected(replica);
       replicas.detach(replica, stream.offset(), nowMillis);
       claims.update(nowMillis);
       rdbChannels.disconnected(replica);
@@ -504,6 +515,7 @@ public final class ReplicaLinks implements Periodic {
 
   @Override
   public void tick(long nowMillis) {
+    gapReaders.answerDue();
     if (!tickInterval.wasStarted()) {
       lastPingMillis = nowMillis;
     }
@@ -511,6 +523,7 @@ public final class ReplicaLinks implements Periodic {
       return;
     }
     boundaries.sendKeepalives();
+    gapReaders.sendKeepalives();
     rdbChannels.tick(nowMillis, settings.timeoutSeconds() * SECOND_MILLIS);
     if (!replicas.isEmpty() || !replicas.absent().all().isEmpty()) {
       stockReplicas.tick(nowMillis);

@@ -1,5 +1,6 @@
 package dev.millrace.engine.replication;
 
+import dev.millrace.aof.resync.BaseFirstTerms;
 import dev.millrace.aof.retention.Claim;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.config.ReplicaOf;
@@ -17,6 +18,7 @@ import java.util.stream.Stream;
  *
  * <pre>
  *   status host port id offset sent-offset silent-millis grace-millis|-1 grace-end-offset rolls-back
+ *   [gap-start]
  * </pre>
  *
  * <p>A server that announces no address writes its own as {@code *}, and the reader takes that of
@@ -63,7 +65,8 @@ public final class ReplicaList {
       text.append(' ').append(Math.max(0, nowMillis - at.sinceMillis()));
       text.append(' ').append(grace == null ? -1 : Math.max(0, nowMillis - grace.sinceMillis()));
       text.append(' ').append(grace == null ? 0 : grace.claim().disconnectedOffset());
-      text.append(' ').append(replica.rollsBack()).append('\n');
+      text.append(' ').append(replica.rollsBack());
+      text.append(at.gapStart() == BaseFirstTerms.NO_GAP ? "" : " " + at.gapStart()).append('\n');
     }
     return text.toString();
   }
@@ -90,7 +93,8 @@ public final class ReplicaList {
             Long.parseLong(fields[5]),
             nowMillis - Long.parseLong(fields[6]),
             Outlook.State.RESUMABLE,
-            false);
+            false,
+            fields.length > FIELDS ? Long.parseLong(fields[FIELDS]) : BaseFirstTerms.NO_GAP);
     long graceMillis = Long.parseLong(fields[7]);
     Claim claim = new Claim(position.neededOffset(), Long.parseLong(fields[8]));
     return new KnownReplica(

@@ -54,7 +54,7 @@ final class ReplicaListCommand {
         absent.followsAnother(named.position(), replication.offset(), nowMillis);
       }
     }
-    ResyncSources sources = replication.resyncs().sources();
+    ResyncSources sources = replication.resyncs().expectedSources();
     Stream<KnownReplica> others =
         Stream.of(connected(), absent.asKnown(), passedOn())
             .flatMap(List::stream)

@@ -1,5 +1,6 @@
 package dev.millrace.engine.replication;
 
+import dev.millrace.aof.resync.BaseFirstTerms;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.transfer.GrowingBase;
 import java.util.EnumSet;
@@ -50,6 +51,7 @@ public final class ReplicaOptions {
   private Request request = Request.DATASET_AND_STREAM;
   private Part wantedPart = Part.ALL;
   private @Nullable BasePart partialBase;
+  private @Nullable BaseFirstTerms baseFirst;
   private boolean acknowledges = true;
 
   /** The replica's announced client port, or 0. */
@@ -156,6 +158,15 @@ public final class ReplicaOptions {
 
   void partialBase(BasePart part) {
     this.partialBase = part;
+  }
+
+  /** Null unless the replica may take a base first. */
+  @Nullable BaseFirstTerms baseFirst() {
+    return baseFirst;
+  }
+
+  void baseFirst(@Nullable BaseFirstTerms terms) {
+    this.baseFirst = terms;
   }
 
   /** The part of the dataset requested by an RDB-only connection. */

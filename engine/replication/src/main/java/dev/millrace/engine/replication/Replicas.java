@@ -143,6 +143,11 @@ public final class Replicas {
     return positions;
   }
 
+  /** Whether a replica or a backup is connected, or is in its grace period. */
+  public boolean anyNeedsStream() {
+    return !attached.isEmpty() || !absent.graces().isEmpty();
+  }
+
   /** Whether any replica has attached since startup. */
   public boolean anyEverAttached() {
     return anyEverAttached;

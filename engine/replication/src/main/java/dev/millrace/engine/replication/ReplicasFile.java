@@ -1,6 +1,7 @@
 package dev.millrace.engine.replication;
 
 import dev.millrace.aof.files.WholeFile;
+import dev.millrace.aof.resync.BaseFirstTerms;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.config.ReplicaOf;
 import java.io.IOException;
@@ -19,7 +20,7 @@ import java.util.function.UnaryOperator;
  *
  * <pre>
  * millrace-replicas 1 master|replica [stock-sentinel]
- * host port replication-id offset sent-offset since-millis reported [status]
+ * host port replication-id offset sent-offset since-millis reported[,gap-start] [status]
  * </pre>
  *
  * <p>There is one line per replica. Those with a status are the {@link InheritedReplicas}.
@@ -112,14 +113,16 @@ final class ReplicasFile {
   }
 
   private static AbsentReplica parse(String[] fields) {
+    String[] state = fields[6].split(",", 2);
     return new AbsentReplica(
         new ReplicaOf(Replica.printable(fields[0]), Integer.parseInt(fields[1])),
         ReplicationId.parse(fields[2]),
         Long.parseLong(fields[3]),
         Long.parseLong(fields[4]),
         Long.parseLong(fields[5]),
-        Outlook.State.valueOf(fields[6]),
-        false);
+        Outlook.State.valueOf(state[0]),
+        false,
+        state.length > 1 ? Long.parseLong(state[1]) : BaseFirstTerms.NO_GAP);
   }
 
   /** Replaces the content atomically; does nothing after {@link #writeLast}. */
@@ -147,6 +150,7 @@ final class ReplicasFile {
     text.append(' ').append(each.id()).append(' ').append(each.offset());
     text.append(' ').append(each.sentOffset()).append(' ').append(each.sinceMillis());
     text.append(' ').append(each.reported());
+    text.append(each.gapStart() == BaseFirstTerms.NO_GAP ? "" : "," + each.gapStart());
   }
 
   /** Writes the final content, and prevents an older queued write from overwriting it. */

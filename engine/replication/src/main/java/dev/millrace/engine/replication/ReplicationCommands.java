@@ -11,15 +11,13 @@ import static dev.millrace.engine.command.CommandFlag.NO_ASYNC_LOADING;
 import static dev.millrace.engine.command.CommandFlag.NO_MULTI;
 import static dev.millrace.engine.command.CommandFlag.STALE;
 
+import dev.millrace.aof.resync.BaseFirstTerms;
 import dev.millrace.aof.resync.BasePart;
-import dev.millrace.aof.transfer.BaseOffer;
 import dev.millrace.aof.transfer.SegmentProtocol;
 import dev.millrace.backlog.ReplicationId;
-import dev.millrace.engine.admin.clients.Waiting;
 import dev.millrace.engine.client.ErrorTexts;
 import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Call;
-import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
@@ -57,9 +55,8 @@ public final class ReplicationCommands implements CommandGroup {
   private static final byte[] OTHER_REPLICAS = ascii(ReplicaList.OPTION);
   private static final byte[] SEGMENT_BEFORE = ascii(SegmentProtocol.DESCRIBE);
   private static final byte[] SEGMENT = ascii(SegmentProtocol.SEND);
-  private static final byte[] BASE_AFTER = ascii(BaseOffer.DESCRIBE);
-  private static final byte[] BASE = ascii(BaseOffer.SEND);
-  private static final byte[] SKIPPED = ascii("skipped");
+  private static final byte[] BASE_FIRST = ascii(BaseFirstTerms.OPTION);
+  private static final byte[] GAP = ascii(BaseFirstTerms.GAP_OPTION);
   private static final byte[] GETACK = ascii("getack");
   private static final byte[] SET_RDB_CLIENT_ID = ascii("set-rdb-client-id");
   private static final byte[] VERSION = ascii("version");
@@ -79,9 +76,6 @@ public final class ReplicationCommands implements CommandGroup {
   private final ShutdownProgress shutdown;
   private final LongFunction<StreamPosition> position;
   private final CommandHandler otherReplicas;
-
-  /** Counts each REPLICAOF with an address, which cancels a promotion that still waits. */
-  private long masterChoices;
 
   /**
    * Creates the commands.
@@ -204,11 +198,11 @@ public final class ReplicationCommands implements CommandGroup {
       replication.segmentRequests().send(call, ReplicationId.tryParse(call.text(1)), firstByte - 1);
       return;
     }
-    if (call.argc() > 3 && call.is(3, BASE)) {
-      replication.segmentRequests().sendBase(call, firstByte - 1);
-      return;
-    }
-    replication.resyncs().psync(call.client(), call.text(1), firstByte, call.serverMillis());
+    boolean hasAllData =
+        !role.isReplica() || role.facts().content() == ReplicaFacts.Content.COMPLETE;
+    replication
+        .resyncs()
+        .psync(call.client(), call.text(1), firstByte, hasAllData, call.serverMillis());
   }
 
   /**
@@ -232,7 +226,7 @@ public final class ReplicationCommands implements CommandGroup {
           "ERR PSYNC FAILOVER can't be sent to a replica that cannot accept writes: " + reason);
     }
     // The master may have chosen this replica by itself, and would lose that data in its full sync.
-    if (role.isHidden() || role.isBehindAof()) {
+    if (role.isHidden()) {
       throw new CommandError(
           "ERR PSYNC FAILOVER can't be sent to a replica that has not applied all writes.");
     }
@@ -276,11 +270,6 @@ public final class ReplicationCommands implements CommandGroup {
       otherReplicas.run(call);
     } else if (call.argc() == 3 && call.is(1, SEGMENT_BEFORE)) {
       replication.segmentRequests().describe(call, call.longArgument(2));
-    } else if (call.argc() == 3 && call.is(1, BASE_AFTER)) {
-      boolean hasAllData = role.facts().content() == ReplicaFacts.Content.COMPLETE;
-      replication
-          .segmentRequests()
-          .describeBase(call, hasAllData ? call.longArgument(2) : Long.MAX_VALUE);
     } else {
       configureLink(call);
     }
@@ -289,10 +278,7 @@ public final class ReplicationCommands implements CommandGroup {
   private void acknowledged(Replica replica, Call call, int at) {
     replica.queuedMillis(ackOption(call, at, QUEUED, 0));
     replica.writable(ackOption(call, at, WRITABLE, 1) != 0);
-    ResyncAudit.Entry resync = replica.resync();
-    if (resync != null) {
-      resync.skippedBytes(ackOption(call, at, SKIPPED, 0));
-    }
+    replica.gapStart(ackOption(call, at, GAP, BaseFirstTerms.NO_GAP));
     replication.acknowledged(
         replica, call.longArgument(at + 1), ackOption(call, at, FACK, -1), call.serverMillis());
   }
@@ -334,6 +320,10 @@ public final class ReplicationCommands implements CommandGroup {
             .request(ReplicaOptions.Request.STREAM_ONLY, call.longArgument(i + 1) != 0);
       } else if (call.is(i, RESUME_BASE)) {
         replica.options().partialBase(parsePartialBase(call.request().text(i + 1, 128)));
+      } else if (call.is(i, BASE_FIRST)) {
+        replica.options().baseFirst(BaseFirstTerms.tryParse(call.request().text(i + 1, 128)));
+      } else if (call.is(i, GAP)) {
+        replica.gapStart(call.longArgument(i + 1));
       } else if (call.is(i, RDB_CHANNEL)) {
         replica
             .options()
@@ -382,35 +372,15 @@ public final class ReplicationCommands implements CommandGroup {
     return wanted;
   }
 
-  private void promote(Call call) {
-    Client client = call.client();
-    // The rest of a transaction may rely on the new role.
-    if (role.isBehindAof() && client.connection() != null && !client.isExecuting()) {
-      Waiting waiting = Waiting.begin(replication.clients(), call);
-      long before = masterChoices;
-      role.afterApplyingAof(() -> {
-        if (masterChoices == before) {
-          role.promote();
-          waiting.end(waiter -> waiter.reply().ok());
-        } else {
-          waiting.end(
-              waiter -> waiter.reply().error("ERR a later REPLICAOF has cancelled this one"));
-        }
-      });
-      return;
-    }
-    role.requireEndReached();
-    role.promote();
-    call.reply().ok();
-  }
-
   private void replicaOf(Call call) {
     if (failover.isInProgress()) {
       throw new CommandError("ERR REPLICAOF not allowed while failing over.");
     }
     Role role = this.role;
     if (call.is(1, NO) && call.is(2, ONE)) {
-      promote(call);
+      role.requireEndReached();
+      role.promote();
+      call.reply().ok();
       return;
     }
     long port = call.longArgument(2, INVALID_PORT);
@@ -418,7 +388,7 @@ public final class ReplicationCommands implements CommandGroup {
       throw INVALID_PORT;
     }
     ReplicaOf master = new ReplicaOf(call.text(1), (int) port);
-    masterChoices++;
+
     if (role.isReplica() && role.master().equals(master)) {
       call.reply().simple("OK Already connected to specified master");
       return;
@@ -436,7 +406,7 @@ public final class ReplicationCommands implements CommandGroup {
       reply.bulk(role.master().host());
       reply.integer(role.master().port());
       reply.bulk(link.stateName());
-      reply.integer(link.isConnected() ? replication.reportedOffset() : -1);
+      reply.integer(link.isConnected() ? replication.offset() : -1);
       return;
     }
     reply.array(3);

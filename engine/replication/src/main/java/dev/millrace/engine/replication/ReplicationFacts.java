@@ -136,7 +136,7 @@ final class ReplicationFacts implements ReplicationStatus {
 
   @Override
   public long offset() {
-    return replication.reportedOffset();
+    return replication.offset();
   }
 
   @Override

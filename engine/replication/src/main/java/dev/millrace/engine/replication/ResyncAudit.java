@@ -73,7 +73,7 @@ public final class ResyncAudit {
       baseBytes = bytes;
     }
 
-    /** How much of the stream the replica has stored without executing it. */
+    /** How much of the stream a base that came first has spared the replica from executing. */
     public long skippedBytes() {
       return skippedBytes;
     }

@@ -3,12 +3,12 @@ package dev.millrace.engine.replication;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.append.JournalControl;
 import dev.millrace.aof.ledger.RetentionLimit;
+import dev.millrace.aof.resync.BaseFirstTerms;
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncPolicy;
 import dev.millrace.aof.resync.ResyncRequest;
 import dev.millrace.aof.resync.ResyncSources;
 import dev.millrace.aof.transfer.BaseFile;
-import dev.millrace.aof.transfer.GrowingBase;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
@@ -36,8 +36,7 @@ final class Resyncs {
    * A PSYNC request. {@code requestedId} is the requested replication ID or "?", and {@code start}
    * is the first offset that the replica wants.
    */
-  private record Psync(
-      Replica replica, Connection connection, String requestedId, long start, long nowMillis) {
+  private record Psync(Replica replica, Connection connection, String requestedId, long start) {
     @Nullable ReplicationId id() {
       return ReplicationId.tryParse(requestedId);
     }
@@ -101,12 +100,15 @@ final class Resyncs {
   /**
    * Handles PSYNC. {@code requestedId} is a replication ID or "?", and {@code firstByte} counts
    * from 1.
+   *
+   * @param hasAllData whether this server's bases can stand for its stream
    */
-  void psync(Client client, String requestedId, long firstByte, long nowMillis) {
+  void psync(
+      Client client, String requestedId, long firstByte, boolean hasAllData, long nowMillis) {
     Connection connection = begin(client);
     stream.publish();
     Replica replica = master.replicas().of(client);
-    if (boundaries.isWaiting(replica)) {
+    if (isWaiting(replica)) {
       // As in Redis, a repeated request is ignored.
       return;
     }
@@ -118,7 +120,10 @@ final class Resyncs {
           nowMillis);
       return;
     }
-    Psync psync = new Psync(replica, connection, requestedId, firstByte - 1, nowMillis);
+    if (!hasAllData) {
+      replica.options().baseFirst(null);
+    }
+    Psync psync = new Psync(replica, connection, requestedId, firstByte - 1);
     ReplicationId id = psync.id();
     if (id == null
         || !replica.options().has(Capability.PSYNC2)
@@ -126,9 +131,18 @@ final class Resyncs {
       answer(psync, true);
       return;
     }
+    master.gapReaders().await(replica, connection, psync.start(), () -> checkAndAnswer(psync));
+  }
+
+  private boolean isWaiting(Replica replica) {
+    return boundaries.isWaiting(replica) || master.gapReaders().isWaiting(replica);
+  }
+
+  private void checkAndAnswer(Psync psync) {
+    Client client = psync.replica().client();
     boundaries.check(
-        replica,
-        connection,
+        psync.replica(),
+        psync.connection(),
         psync.start(),
         feeds.log(),
         betweenCommands -> {
@@ -144,13 +158,19 @@ final class Resyncs {
   private void answer(Psync psync, boolean betweenCommands) {
     Replica replica = psync.replica();
     ResyncRequest request = request(psync.connection(), psync.id(), psync.start(), betweenCommands);
-    ResyncDecision decision = master.stockReplicas().decide(replica, request, psync.nowMillis());
+    BaseFirstTerms terms = replica.options().baseFirst();
+    ResyncDecision decision =
+        terms == null || !replica.options().wantsWholeDataset()
+            ? master.stockReplicas().decide(replica, request, master.nowMillis())
+            : ResyncPolicy.decideBaseFirst(request, terms, fullSyncs.basesAfter(psync.start()));
     // Recognize a returning replica by the replication ID and offset in its PSYNC. This does not
     // work in a dual-channel sync, where those values come from the new snapshot.
     ReplicationId followed = replica.channel() == null ? psync.id() : null;
-    master.replicas().reconnected(replica, followed, psync.start(), psync.nowMillis());
+    master.replicas().reconnected(replica, followed, psync.start(), master.nowMillis());
     if (decision.outcome() == ResyncDecision.Outcome.FULL) {
       startFullSync(psync, decision);
+    } else if (decision.isBaseFirst()) {
+      sendBaseFirst(psync, decision);
     } else {
       resume(psync, decision);
     }
@@ -158,6 +178,7 @@ final class Resyncs {
 
   private void startFullSync(Psync psync, ResyncDecision decision) {
     Replica replica = psync.replica();
+    replica.gapStart(BaseFirstTerms.NO_GAP);
     if (!psync.requestedId().equals("?")) {
       partialErrorCount++;
     }
@@ -167,7 +188,7 @@ final class Resyncs {
       replica.client().reply().error("NOMASTERLINK " + INCOMPLETE);
       return;
     }
-    replica.needsCurrentBase(master.stockReplicas().includes(replica, psync.nowMillis()));
+    replica.needsCurrentBase(master.stockReplicas().includes(replica, master.nowMillis()));
     if (usesValkeyDualChannel(replica)) {
       // Do not record the resync yet. It is recorded when the replica requests the RDB over its
       // second connection.
@@ -177,14 +198,14 @@ final class Resyncs {
     }
     BaseResumptions.Result answer = resumptions.decide(replica, decision, sources());
     recordDecision(replica, answer.decision());
-    ReplicaSender sender = master.attach(replica, psync.connection(), psync.nowMillis());
+    ReplicaSender sender = master.attach(replica, psync.connection(), master.nowMillis());
     if (answer.rest() != null) {
       // Resume the interrupted RDB transfer on this connection. A dual-channel sync would gain
       // nothing: it spares the master from retaining new writes during the transfer, but the AOF
       // retains them anyway.
       fullSync(replica, sender, true, answer.rest());
     } else if (replica.options().request() == ReplicaOptions.Request.STREAM_ONLY) {
-      streamOnly(replica, sender, psync.nowMillis());
+      streamOnly(replica, sender, master.nowMillis());
     } else if (replica.options().has(Capability.RDB_CHANNEL_REPL) && settings.rdbChannel()) {
       fullSyncCount++;
       rdbChannels.offerChannel(replica, sender);
@@ -193,10 +214,26 @@ final class Resyncs {
     }
   }
 
+  /** Sends a base and the stream after it. The replica then fetches what it has missed. */
+  private void sendBaseFirst(Psync psync, ResyncDecision decision) {
+    Replica replica = psync.replica();
+    BaseFile held = resumptions.resumedAfter(psync.start(), replica, decision, sources());
+    if (held == null) {
+      partialOkCount++;
+      held = decision.rule() == ResyncDecision.Rule.BASE_FIRST ? fullSyncs.pinNewest() : null;
+    }
+    recordDecision(replica, decision);
+    replica.returnsFrom(psync.start());
+    ReplicaSender sender = master.attach(replica, psync.connection(), master.nowMillis());
+    master.claims().update(master.nowMillis());
+    new BaseRecipient.Returning(replica, sender, psync.start(), feeds, resumptions, master::history)
+        .request(fullSyncs, held);
+  }
+
   private void resume(Psync psync, ResyncDecision decision) {
     Replica replica = psync.replica();
     long start = psync.start();
-    ReplicaSender sender = master.attach(replica, psync.connection(), psync.nowMillis());
+    ReplicaSender sender = master.attach(replica, psync.connection(), master.nowMillis());
     fullSyncs.ensureLog();
     sender.sendLine(
         replica.options().has(Capability.PSYNC2)
@@ -209,7 +246,7 @@ final class Resyncs {
       }
       partialOkCount++;
       replica.enter(Replica.State.ONLINE);
-      master.acknowledged(replica, start, -1, psync.nowMillis());
+      master.acknowledged(replica, start, -1, master.nowMillis());
     } else {
       // Not a real partial resync: this PSYNC belongs to a dual-channel full sync.
       replica.enter(Replica.State.SEND_BASE_AND_STREAM);
@@ -252,7 +289,7 @@ final class Resyncs {
   void sync(Client client, long nowMillis) {
     Connection connection = begin(client);
     Replica replica = master.replicas().of(client);
-    if (boundaries.isWaiting(replica)) {
+    if (isWaiting(replica)) {
       return;
     }
     stream.publish();
@@ -351,6 +388,11 @@ final class Resyncs {
         settings.maxGapPercent());
   }
 
+  /** The sources once this replica has fetched what it is {@link GapReaders expected} to. */
+  ResyncSources expectedSources() {
+    return sources().withLogFrom(master.gapReaders().expectedFrom());
+  }
+
   private Connection begin(Client client) {
     Connection connection = client.connection();
     if (connection == null || (client.replica() != null && isAttached(client))) {
@@ -376,64 +418,8 @@ final class Resyncs {
   private void fullSync(
       Replica replica, ReplicaSender sender, boolean announced, @Nullable BaseFile rest) {
     countUnlessResumed(rest);
-    replica.enter(Replica.State.WAIT_BASE);
-    sender.keepalive().start();
-    fullSyncs.request(
-        new FullSyncs.Waiter() {
-          @Override
-          public boolean isRdbOnly() {
-            // Assume that a legacy SYNC comes from a backup tool, which fetches only the RDB.
-            return !announced;
-          }
-
-          @Override
-          public boolean needsCurrentBase() {
-            return replica.needsCurrentBase();
-          }
-
-          @Override
-          public void snapshotAt(long offset, int database) {
-            if (announced) {
-              sender.sendLine("+FULLRESYNC " + master.history().id() + " " + offset + "\r\n");
-            }
-          }
-
-          @Override
-          public void ready(BaseFile base) {
-            if (sender.isClosed()) {
-              base.close();
-              return;
-            }
-            replica.enter(Replica.State.sending(base));
-            ResyncAudit.Entry resync = replica.resync();
-            if (resync != null) {
-              resync.recordBase(base);
-            }
-            feeds.feeder().add(sender);
-            sender.startFromBase(resumptions.announce(replica, sender, base), replica);
-          }
-
-          @Override
-          public boolean accepts(GrowingBase base) {
-            return !sender.isClosed() && replica.options().accepts(base);
-          }
-
-          @Override
-          public void completed(long bytesToSend) {
-            replica.enter(Replica.State.SEND_BASE);
-            ResyncAudit.Entry resync = replica.resync();
-            if (resync != null) {
-              resync.recordBaseBytes(bytesToSend);
-            }
-          }
-
-          @Override
-          public void failed(String reason) {
-            LOG.warn("full sync of replica {} failed: {}", replica.remoteAddress(), reason);
-            ReplicaLinks.close(replica);
-          }
-        },
-        rest);
+    new BaseRecipient.Full(replica, sender, announced, feeds, resumptions, master::history)
+        .request(fullSyncs, rest);
   }
 
   private void recordDecision(Replica replica, ResyncDecision unnamed) {

@@ -58,12 +58,6 @@ public interface Role {
    */
   void requireEndReached();
 
-  /** Whether a catch-up has stored writes in the AOF that the dataset does not have yet. */
-  boolean isBehindAof();
-
-  /** Runs a task between commands, once the dataset has those writes. */
-  void afterApplyingAof(Runnable then);
-
   /**
    * Starts a new, unrelated replication history from this master's dataset, in a new AOF. Until the
    * new AOF is ready, writes wait and {@link #isComplete} is false.

@@ -4,8 +4,7 @@ import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.fetch.SegmentExport;
 import dev.millrace.aof.fetch.SegmentOffer;
 import dev.millrace.aof.format.TimeMark;
-import dev.millrace.aof.transfer.BaseExport;
-import dev.millrace.aof.transfer.BaseOffer;
+import dev.millrace.aof.transfer.LinkCompression;
 import dev.millrace.aof.transfer.SegmentProtocol;
 import dev.millrace.aof.transfer.SegmentTransfer;
 import dev.millrace.backlog.ReplicationHistory;
@@ -29,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers the requests of the {@link SegmentProtocol} and for a {@link BaseOffer}. The client is
- * blocked while a {@link SegmentTransfer} has its socket, and never counts as a replica.
+ * Answers the requests of the {@link SegmentProtocol} . The client is blocked while a {@link
+ * SegmentTransfer} has its socket, and never counts as a replica.
  *
  * <p>Owned by: executor thread.
  */
@@ -40,6 +39,7 @@ final class SegmentRequests {
   private final ReplicaFeeds feeds;
   private final Supplier<ReplicationHistory> history;
   private final Clients clients;
+  private final ReplicationOptions settings;
   private final Executor executor;
   private final Set<Connection> receiving = new LinkedHashSet<>();
 
@@ -47,7 +47,9 @@ final class SegmentRequests {
       ReplicaFeeds feeds,
       Supplier<ReplicationHistory> history,
       Clients clients,
+      ReplicationOptions settings,
       Executor executor) {
+    this.settings = settings;
     this.feeds = feeds;
     this.history = history;
     this.clients = clients;
@@ -64,12 +66,19 @@ final class SegmentRequests {
   /** Sends that segment, if the history up to {@code end} is the one of this ID (law L5). */
   void send(Call call, @Nullable ReplicationId id, long end) {
     long timesUpTo = call.argc() > 4 ? call.longArgument(4) : end - 1;
+    long from = call.argc() > 5 ? call.longArgument(5) : 0;
+    LinkCompression compression =
+        call.argc() > 6
+                && call.text(6).equalsIgnoreCase(SegmentProtocol.ZSTD)
+                && settings.compresses()
+            ? new LinkCompression(LinkCompression.BaseFormat.FRAMES, feeds.counters())
+            : null;
     Connection connection = idleConnection(call);
     SegmentedLog log = feeds.log().log();
     long sharedEnd = id == null ? -1 : history.get().validUpTo(id);
     SegmentExport export =
         log != null && end <= sharedEnd && !feeds.log().state().isTerminal()
-            ? log.openExport(end)
+            ? log.openExport(from, end)
             : null;
     if (log == null || export == null) {
       call.reply().simple(SegmentProtocol.NONE);
@@ -79,28 +88,8 @@ final class SegmentRequests {
     long lastTime = Math.min(timesUpTo, sharedEnd);
     start(
         connection,
-        new SegmentTransfer(fetcher, log, export, lastTime, feeds.threads(), feeds.counters()));
-  }
-
-  /** Replies with the newest base, if that is after {@code offset}. */
-  void describeBase(Call call, long offset) {
-    SegmentedLog log = feeds.log().log();
-    BaseOffer offer = log == null ? null : BaseExport.offerAfter(log, offset);
-    call.reply().simple(offer == null ? SegmentProtocol.NONE : offer.text());
-  }
-
-  /** Sends the base at this offset. */
-  void sendBase(Call call, long offset) {
-    Connection connection = idleConnection(call);
-    SegmentedLog log = feeds.log().log();
-    BaseExport export =
-        log == null || feeds.log().state().isTerminal() ? null : BaseExport.open(log, offset);
-    if (log == null || export == null) {
-      call.reply().simple(SegmentProtocol.NONE);
-      return;
-    }
-    Fetcher fetcher = newFetcher(call, connection, log);
-    start(connection, new SegmentTransfer(fetcher, log, export, feeds.threads(), feeds.counters()));
+        new SegmentTransfer(
+            fetcher, log, export, lastTime, compression, feeds.threads(), feeds.counters()));
   }
 
   private static Connection idleConnection(Call call) {

@@ -25,7 +25,6 @@ import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.MasterLinkSettings;
 import dev.millrace.engine.following.queue.MasterStreamQueue;
 import dev.millrace.engine.following.queue.ReplicaPosition;
-import dev.millrace.engine.following.queue.Skipping;
 import dev.millrace.engine.following.queue.StreamPace;
 import dev.millrace.engine.following.queue.StreamPipes;
 import dev.millrace.engine.following.stream.FailedCommands;
@@ -139,9 +138,7 @@ public final class FollowerParts implements AutoCloseable {
                 core.jobs(), config.persistence.logDirectory(), requests::submit, () -> nowMillis),
             () -> nowMillis,
             millis -> millis);
-    position =
-        new ReplicaPosition(
-            condition, delay, new Skipping(store, applier, delay, condition, () -> true));
+    position = new ReplicaPosition(condition, delay);
     queue =
         new MasterStreamQueue(
             link, applier, position, stream, clients, pipes, requests, () -> false, new Unpaced());

@@ -30,6 +30,7 @@ class LinkFollowerTest {
               null,
               null,
               null,
+              null,
               new ExecutorCalls(Runnable::run));
       MasterLink link = FollowerParts.newLink();
 

@@ -137,7 +137,7 @@ public final class AgeWatch implements Periodic, AutoCloseable {
       catchUp.masterUnset();
       return;
     }
-    long received = storage.store().position().reportedOffset();
+    long received = storage.store().stream().offset();
     long applied = storage.store().position().offset();
     age.updatePosition(storage.store().position().history(), received, applied);
     catchUp.update(received, applied);

@@ -24,7 +24,6 @@ final class ApplySchedule {
   private long untilMillis = NONE;
 
   private boolean catchingUp;
-  private boolean isImmediate;
 
   /**
    * Creates a schedule from {@code repl-apply-delay} and {@code repl-apply-until}.
@@ -60,9 +59,7 @@ final class ApplySchedule {
    * @param end the offset received so far
    */
   long dueOffset(long end, long nowMillis) {
-    if (isImmediate) {
-      return end;
-    }
+
     long time = catchingUp ? nowMillis : nowMillis - delayMillis(settings);
     long byTime =
         time >= nowMillis && untilMillis >= nowMillis
@@ -84,15 +81,6 @@ final class ApplySchedule {
     }
     long last = untilMillis > nowMillis ? NONE : arrivals.offsetAt(untilMillis);
     return given >= Math.min(Math.min(last, until()), end);
-  }
-
-  /** Makes everything due for good, whatever the delay and the limits are. */
-  void makeImmediate() {
-    isImmediate = true;
-  }
-
-  boolean isImmediate() {
-    return isImmediate;
   }
 
   boolean isCatchingUp() {

@@ -11,7 +11,6 @@ import dev.millrace.engine.recovery.StreamBatch;
 import dev.millrace.engine.recovery.UnsupportedCommandException;
 import java.io.IOException;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
@@ -70,7 +69,7 @@ public final class Delay implements AutoCloseable {
 
   /** The delayed applier, or null if commands are applied as soon as possible. */
   public @Nullable DelayedApply delayedApply() {
-    return delayedApply == null || delayedApply.schedule().isImmediate() ? null : delayedApply;
+    return delayedApply;
   }
 
   /**
@@ -117,22 +116,6 @@ public final class Delay implements AutoCloseable {
    */
   public void beginAt(long offset, int database, ArrivalTimes arrivals, ApplyLimit saved) {
     begin(-1, offset, database, arrivals, saved);
-  }
-
-  /** Begins to apply, from the AOF, what was appended after {@code offset} but not executed. */
-  public void replayFrom(long offset, int database) {
-    begin(
-        stream.databaseAtEnd(),
-        offset,
-        database,
-        ArrivalTimes.of(List.of(), stream.offset(), clock.getAsLong()),
-        ApplyLimit.NONE);
-    Objects.requireNonNull(delayedApply).schedule().makeImmediate();
-  }
-
-  /** Whether applying has stopped at an error. */
-  public boolean hasFailed() {
-    return delayedApply != null && delayedApply.hasFailed();
   }
 
   /** Whether {@link #requireEndReached} passes. */

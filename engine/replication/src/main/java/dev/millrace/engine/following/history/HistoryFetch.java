@@ -1,14 +1,18 @@
 package dev.millrace.engine.following.history;
 
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.ledger.RetentionLimit;
+import dev.millrace.backlog.Cooldown;
 import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.following.delay.DelayAtStart;
 import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.following.link.LinkEnds;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.MasterLinkSettings;
+import dev.millrace.engine.following.link.PositionProbe;
 import dev.millrace.engine.persistence.CurrentAof;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.pipeline.Periodic;
@@ -16,6 +20,7 @@ import dev.millrace.engine.replication.Coverage;
 import dev.millrace.engine.replication.Coverage.FetchState;
 import dev.millrace.engine.replication.ReplicaLinks;
 import java.util.EnumSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -23,8 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a {@link SegmentFetcher} while the {@link Coverage} shows that segments are missing, and
- * reports on it. A fetcher is cancelled when its link or AOF ends, and only a stop waits for it.
+ * Runs a {@link SegmentFetcher} while the AOF has a gap after a {@link BaseFirst} return, or the
+ * {@link Coverage} shows that segments are missing, and reports on it. A fetcher is cancelled when
+ * its link or AOF ends, and only a stop waits for it.
  *
  * <p>Owned by: executor thread.
  */
@@ -36,6 +42,12 @@ public final class HistoryFetch implements Periodic {
   /** Each attempt that adds no segment doubles the pause, up to this. */
   private static final long RETRY_MILLIS_MAX = 16_000;
 
+  /** A replica counts as behind from this lag on, and until the next sample is due. */
+  private static final long BEHIND_BYTES = 1 << 20;
+
+  private final Cooldown sinceBehind = new Cooldown(PositionProbe.PERIOD_MILLIS);
+  private final BaseFirst baseFirst;
+  private final DataAge age;
   private final Config config;
   private final Storage storage;
   private final ReplicaLinks replication;
@@ -56,6 +68,7 @@ public final class HistoryFetch implements Periodic {
   private String reportedObstacle = "";
   private @Nullable SegmentFetcher fetcher;
   private @Nullable LinkEnds fetcherLink;
+  private long receivedBytes;
   private long retryAtMillis = Long.MIN_VALUE;
   private long pauseMillis = RETRY_MILLIS;
 
@@ -71,7 +84,11 @@ public final class HistoryFetch implements Periodic {
       CurrentLink link,
       MasterLinkSettings linkSettings,
       FileJobs jobs,
+      BaseFirst baseFirst,
+      DataAge age,
       BooleanSupplier keepsHistory) {
+    this.baseFirst = baseFirst;
+    this.age = age;
     this.config = config;
     this.storage = storage;
     this.replication = replication;
@@ -87,10 +104,18 @@ public final class HistoryFetch implements Periodic {
     Coverage coverage = coverage();
     FetchState idle = reasonToIdle(coverage);
     reportObstacle(coverage);
+    if (age.lagBytes() >= BEHIND_BYTES) {
+      sinceBehind.start(nowMillis);
+    }
+    // A segment that has begun is completed, or a slow link might never carry one.
+    long from = idle == null ? coverage.fetchFrom() : Coverage.NOTHING;
+    if (connection() != null && isLogUsable()) {
+      from = Math.min(from, baseFirst.gapStart());
+    }
     if (fetcher != null) {
-      supervise(fetcher, coverage, idle, nowMillis);
-    } else if (idle == null && nowMillis >= retryAtMillis) {
-      start(coverage);
+      supervise(fetcher, coverage, idle, from, nowMillis);
+    } else if (from != Coverage.NOTHING && (nowMillis >= retryAtMillis || isNewLink())) {
+      start(from, nowMillis);
     }
     if (idle != null) {
       state = FetchState.WAITING;
@@ -148,9 +173,22 @@ public final class HistoryFetch implements Periodic {
         && aof.baseBytes() > 0;
   }
 
-  private void start(Coverage coverage) {
+  @SuppressWarnings("ReferenceEquality") // a LinkEnds object identifies one connection
+  private boolean isNewLink() {
+    return connection() != fetcherLink;
+  }
+
+  private boolean isBehind(long nowMillis) {
+    return storage.catchUp().isInProgress() || !sinceBehind.isOver(nowMillis);
+  }
+
+  private void start(long from, long nowMillis) {
     SegmentedLog log = storage.store().log().require();
     fetcherLink = connection();
+    receivedBytes = 0;
+    FetchPace pace =
+        new FetchPace(log.environment(), Objects.requireNonNull(link.get())::receivedOffset);
+    pace.yieldToStream(isBehind(nowMillis));
     fetcher =
         new SegmentFetcher(
             config.replication.replicaof.value(),
@@ -158,22 +196,30 @@ public final class HistoryFetch implements Periodic {
             replication.counters(),
             replication.history().id(),
             log,
-            storage.writeTimes());
-    fetcher.fetchFrom(coverage.fetchFrom());
+            storage.writeTimes(),
+            pace);
+    fetcher.fetchFrom(from);
     fetcher.start(jobs);
   }
 
-  @SuppressWarnings("ReferenceEquality") // a LinkEnds object identifies one connection
   private void supervise(
-      SegmentFetcher running, Coverage coverage, @Nullable FetchState idle, long nowMillis) {
-    if (idle == FetchState.OFF || connection() != fetcherLink || !isLogUsable()) {
+      SegmentFetcher running,
+      Coverage coverage,
+      @Nullable FetchState idle,
+      long from,
+      long nowMillis) {
+    if ((idle == FetchState.OFF && from == Coverage.NOTHING) || isNewLink() || !isLogUsable()) {
       running.cancel();
     }
-    // A segment that has begun is completed, or a slow link might never carry one.
-    running.fetchFrom(idle == null ? coverage.fetchFrom() : Coverage.NOTHING);
+    running.fetchFrom(from);
+    running.pace().yieldToStream(isBehind(nowMillis));
+    if (running.pace().receivedBytes() > receivedBytes) {
+      receivedBytes = running.pace().receivedBytes();
+      baseFirst.received(running.hasAdded());
+    }
     // Read first, so that no segment which it has added is missed below.
     SegmentFetcher.Outcome outcome = running.outcome();
-    if (running.hasBegun()) {
+    if (running.hasBegun() && idle == null) {
       state = FetchState.FETCHING;
       if (reported.add(state)) {
         LOG.info(
@@ -196,13 +242,29 @@ public final class HistoryFetch implements Periodic {
     }
     retryAtMillis = nowMillis + pauseMillis;
     pauseMillis = Math.min(2 * pauseMillis, RETRY_MILLIS_MAX);
-    if (reported.add(state) || isOtherLimit) {
+    if (state == FetchState.LIMITED) {
+      RetentionLimit limit = outcome.limit();
+      boolean isRetention = limit == RetentionLimit.SIZE || limit == RetentionLimit.TIME;
+      baseFirst.limited(causeForGap(limit), !isRetention);
+    } else {
+      baseFirst.interrupted(outcome.cause());
+    }
+    if (reasonToIdle(coverage) == null && (reported.add(state) || isOtherLimit)) {
       LOG.warn(
           "Cannot fetch {} of older AOF segments from the master, retrying: {}. Until then, a"
               + " promotion of this replica costs another one a full sync.",
           InfoWriter.human(coverage.fetchBytes()),
           outcome.cause());
     }
+  }
+
+  private static String causeForGap(@Nullable RetentionLimit limit) {
+    return switch (limit) {
+      case null -> "the master's AOF does not hold it";
+      case VOLUME -> "the volume has too little free space";
+      case BAD_SEGMENT -> "a later segment here is missing or corrupt";
+      case SIZE, MEMORY, TIME -> "it is beyond " + limit.setting();
+    };
   }
 
   /** Writes the INFO fields of a replica. */

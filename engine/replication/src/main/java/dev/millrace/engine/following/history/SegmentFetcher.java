@@ -3,7 +3,6 @@ package dev.millrace.engine.following.history;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.fetch.SegmentImport;
 import dev.millrace.aof.fetch.SegmentOffer;
-import dev.millrace.aof.files.DiskStep;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.ledger.RetentionLimit;
@@ -20,13 +19,19 @@ import dev.millrace.engine.persistence.WriteTimes;
 import dev.millrace.engine.recovery.WriteTimesFile;
 import dev.millrace.engine.replication.Coverage.FetchState;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.io.InterruptedIOException;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Fetches the segments before the AOF's first one, newest first, on a connection of its own.
+ * Another thread verifies, fsyncs and adds each segment while the next one arrives.
  *
  * <p>Owned by: its own thread, {@code history-fetch}. Any thread may call the methods that are not
  * private.
@@ -35,7 +40,6 @@ final class SegmentFetcher {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentFetcher.class);
 
   private static final int NICE = 10;
-  private static final int BUFFER_BYTES = 256 << 10;
 
   /**
    * Why a fetcher has ended.
@@ -91,12 +95,16 @@ final class SegmentFetcher {
   private final SegmentedLog log;
   private final SegmentImport target;
   private final WriteTimes times;
+  private final FetchPace pace;
 
   private volatile long fromOffset;
   private volatile boolean isCancelled;
   private volatile @Nullable MasterConnection connection;
-  private volatile Progress progress = Progress.ASKING;
+  private final AtomicReference<Progress> progress = new AtomicReference<>(Progress.ASKING);
   private volatile @Nullable Outcome outcome;
+
+  /** The work on the last segment that has arrived; null once that is done. */
+  private @Nullable FutureTask<Boolean> adding;
 
   /** Creates a fetcher for the history that the AOF has now, whose replication ID is {@code id}. */
   SegmentFetcher(
@@ -105,7 +113,9 @@ final class SegmentFetcher {
       ReplicationCounters counters,
       ReplicationId id,
       SegmentedLog log,
-      WriteTimes times) {
+      WriteTimes times,
+      FetchPace pace) {
+    this.pace = pace;
     this.master = master;
     this.settings = settings;
     this.counters = counters;
@@ -128,11 +138,15 @@ final class SegmentFetcher {
 
   /** Whether the master has begun to send a segment. */
   boolean hasBegun() {
-    return progress != Progress.ASKING;
+    return progress.get() != Progress.ASKING;
+  }
+
+  FetchPace pace() {
+    return pace;
   }
 
   boolean hasAdded() {
-    return progress == Progress.HAS_ADDED;
+    return progress.get() == Progress.HAS_ADDED;
   }
 
   /** Null until the fetcher has ended, and has deleted its temporary files. */
@@ -156,72 +170,137 @@ final class SegmentFetcher {
   }
 
   private Outcome fetchAll(MasterConnection conn) throws IOException {
-    byte[] buffer = new byte[BUFFER_BYTES];
-    for (long end = target.end(), from = fromOffset;
-        end > from;
-        end = target.end(), from = fromOffset) {
+    try {
+      return receiveAll(conn);
+    } finally {
+      awaitAdded();
+    }
+  }
+
+  private Outcome receiveAll(MasterConnection conn) throws IOException {
+    long end = target.end();
+    long timesUpTo = firstTimesUpTo(end);
+    for (long from = fromOffset; end > from; from = fromOffset, timesUpTo = end) {
+      long gapStart = target.gapStart();
       String described = conn.request("REPLCONF", SegmentProtocol.DESCRIBE, Long.toString(end));
       SegmentOffer expected = SegmentProtocol.parseOffer(described, end);
       if (expected == null) {
         return Outcome.NOT_HELD;
       }
-      RetentionLimit limit = target.refusal(expected);
+      RetentionLimit limit = target.refusal(expected.from(gapStart));
       if (limit != null) {
         return Outcome.of(limit, log.writtenOffset() - from);
       }
       // The master may have compressed or deleted the segment since.
-      String header =
-          conn.request(
-              "PSYNC",
-              id.hex(),
-              Long.toString(end + 1),
-              SegmentProtocol.SEND,
-              Long.toString(timesUpTo(end)));
+      String header = request(conn, Math.max(0, gapStart), end, timesUpTo);
       SegmentOffer offer = SegmentProtocol.parseOffer(header, end);
-      if (offer == null) {
+      // A master of release 0.10.0 sends only whole segments.
+      if (offer == null || offer.start() < gapStart) {
         return Outcome.NOT_HELD;
       }
-      progress = hasAdded() ? progress : Progress.RECEIVING;
-      receive(conn, offer, buffer);
-      progress = Progress.HAS_ADDED;
+      progress.compareAndSet(Progress.ASKING, Progress.RECEIVING);
+      try (SegmentInput input = new SegmentInput(conn, pace, SegmentProtocol.isInChunks(header))) {
+        receive(conn, offer, gapStart, input);
+        input.finish();
+      }
+      end = offer.start();
+      if (end == gapStart) {
+        // The segments before the gap come with this one.
+        awaitAdded();
+        end = target.end();
+      }
     }
     return Outcome.STOPPED;
   }
 
+  private String request(MasterConnection conn, long from, long end, long timesUpTo)
+      throws IOException {
+    Stream<Object> words =
+        Stream.of("PSYNC", id.hex(), end + 1, SegmentProtocol.SEND, timesUpTo, from);
+    return conn.request(
+        Stream.concat(
+                words, settings.compresses() ? Stream.of(SegmentProtocol.ZSTD) : Stream.empty())
+            .map(String::valueOf)
+            .toArray(String[]::new));
+  }
+
   /**
    * The master's times also replace the first times of receipt. Those are of the catch-up after the
-   * full sync, and next to exact ones they would show a pause in the writes that never was.
+   * base, and next to exact ones they would show a pause in the writes that never was.
    */
-  private long timesUpTo(long end) throws IOException {
-    return hasAdded()
-        ? end
-        : Math.min(new WriteTimesFile(log.directory()).receivedUpTo(end), log.writtenOffset());
+  private long firstTimesUpTo(long end) throws IOException {
+    return Math.min(new WriteTimesFile(log.directory()).receivedUpTo(end), log.writtenOffset());
   }
 
-  private static ByteBuffer read(MasterConnection conn, byte[] buffer, long bytesMax)
-      throws IOException {
-    return ByteBuffer.wrap(
-        buffer, 0, conn.read(buffer, 0, (int) Math.min(buffer.length, bytesMax)));
-  }
-
-  private void receive(MasterConnection conn, SegmentOffer offer, byte[] buffer)
+  private void receive(MasterConnection conn, SegmentOffer offer, long gapStart, SegmentInput input)
       throws IOException {
     WriteTimesFile own = new WriteTimesFile(log.directory());
-    try (WriteTimesFile.Older older = own.older()) {
+    try (Arrival arrival = new Arrival(own.older(gapStart))) {
       boolean isOwnBetter = false;
       String line = conn.line();
       for (; !SegmentProtocol.isChecksum(line); line = conn.line()) {
         TimeMark mark = SegmentProtocol.parseMark(line);
         isOwnBetter = isOwnBetter || (mark.offset() > offer.end() && isLateReceipt(mark, own));
         if (!isOwnBetter) {
-          older.add(mark);
+          arrival.marks.add(mark);
         }
       }
-      int crc32c = SegmentProtocol.parseChecksum(line);
-      DiskStep addSegment = target.receive(offer, crc32c, bytes -> read(conn, buffer, bytes));
-      times.prepend(older, log, target, addSegment);
+      arrival.segment = target.receive(offer, SegmentProtocol.parseChecksum(line), input);
+      awaitAdded();
+      arrival.handOver();
     }
-    SegmentProtocol.requireEnd(conn.line());
+  }
+
+  /** A segment and its times, which are closed here unless another thread has taken them over. */
+  private final class Arrival implements AutoCloseable {
+    final WriteTimesFile.Older marks;
+    SegmentImport.@Nullable Received segment;
+    private boolean isHandedOver;
+
+    Arrival(WriteTimesFile.Older marks) {
+      this.marks = marks;
+    }
+
+    void handOver() {
+      FutureTask<Boolean> task = new FutureTask<>(this::add);
+      ThreadPriority.newLowPriorityThread(log.environment(), "history-store", NICE, task).start();
+      adding = task;
+      isHandedOver = true;
+    }
+
+    private boolean add() throws IOException {
+      try (marks;
+          SegmentImport.Received received = Objects.requireNonNull(segment)) {
+        received.store();
+        times.prepend(marks, log, target, received::add);
+      }
+      progress.set(Progress.HAS_ADDED);
+      return true;
+    }
+
+    @Override
+    public void close() throws IOException {
+      if (!isHandedOver) {
+        try (SegmentImport.Received _ = segment) {
+          marks.close();
+        }
+      }
+    }
+  }
+
+  private void awaitAdded() throws IOException {
+    FutureTask<Boolean> task = adding;
+    adding = null;
+    try {
+      if (task != null) {
+        task.get();
+      }
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("the fetch was interrupted");
+    }
   }
 
   /** Whether the master was a replica then, and received those writes after this node did. */

@@ -42,9 +42,9 @@ public final class Acknowledgements {
     progress.queued(nanos);
   }
 
-  /** Records how much of this connection's stream was stored without being executed. */
-  public void skipped(long bytes) {
-    progress.skipped(bytes);
+  /** Records the offset from which the master is to keep its AOF for this replica's fetch. */
+  public void gap(long start) {
+    progress.gap(start);
   }
 
   /** Records whether this replica could accept writes as a master. */

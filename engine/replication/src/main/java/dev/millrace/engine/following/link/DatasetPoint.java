@@ -15,11 +15,11 @@ import java.util.regex.Pattern;
  */
 record DatasetPoint(ReplicationId id, long offset) {
   private static final Pattern FULLRESYNC =
-      Pattern.compile("\\+FULLRESYNC ([0-9a-f]{40}) (\\d{1,18})");
+      Pattern.compile("\\+(?:FULLRESYNC|BASEFIRST) ([0-9a-f]{40}) (\\d{1,18})");
   private static final Pattern ENDOFF =
       Pattern.compile("\\$ENDOFF:(\\d{1,18}) ([0-9a-f]{40}) (-?\\d{1,9}) (\\d{1,18})");
 
-  /** Parses {@code +FULLRESYNC replid offset}. */
+  /** Parses {@code +FULLRESYNC replid offset}, or the same after {@code +BASEFIRST}. */
   static DatasetPoint parseFullResync(String reply) throws IOException {
     Matcher matcher = FULLRESYNC.matcher(reply);
     if (!matcher.matches()) {

@@ -85,7 +85,9 @@ final class DatasetReceiver {
     if (header.startsWith("-")) {
       throw MasterRefusal.of("the master refuses replication: ", header);
     }
-    LOG.info("Full resync from master: {}:{}", point.id(), point.offset());
+    if (!link.isBaseFirst()) {
+      LOG.info("Full resync from master: {}:{}", point.id(), point.offset());
+    }
     BaseResumer resumer = follower.resumer();
     BasePart start = BasePart.announcedBy(header, point.offset(), offered);
     try {

@@ -18,6 +18,7 @@ final class LinkLoss {
 
   private volatile String reason = "";
   private volatile @Nullable String closeReason;
+  private volatile boolean isExpected;
 
   /**
    * Records why we are closing the connection. This reason is reported instead of the resulting
@@ -25,6 +26,11 @@ final class LinkLoss {
    */
   void setCloseReason(String why) {
     closeReason = why;
+  }
+
+  /** Records that the next loss is intended. */
+  void expect() {
+    isExpected = true;
   }
 
   /** The reason for the last disconnect or failed attempt; empty if there was none. */
@@ -43,6 +49,11 @@ final class LinkLoss {
 
   /** Logs the failure with Redis's wording, which operators search for. */
   void report(ReplicaOf master, LinkState state, Exception failure) {
+    if (isExpected) {
+      isExpected = false;
+      reason = "";
+      return;
+    }
     String what = "Replication error with master";
     if (failure instanceof SocketTimeoutException) {
       what =

@@ -1,11 +1,14 @@
 package dev.millrace.engine.following.link;
 
+import dev.millrace.aof.resync.BaseFirstTerms;
 import dev.millrace.aof.zstd.StreamInput;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.following.link.MasterLink.Follower;
 import dev.millrace.engine.following.link.MasterLink.Position;
 import dev.millrace.engine.following.link.MasterLink.StreamSink;
 import java.io.IOException;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,6 +40,7 @@ final class LinkSession {
   private volatile boolean withoutDataset;
 
   private volatile boolean isRepairing;
+  private volatile boolean isBaseFirst;
 
   LinkSession(
       MasterLink link,
@@ -61,6 +65,10 @@ final class LinkSession {
 
   boolean isRepairing() {
     return isRepairing;
+  }
+
+  boolean isBaseFirst() {
+    return isBaseFirst;
   }
 
   boolean isCompressed() {
@@ -154,6 +162,13 @@ final class LinkSession {
         receiveFullSync(conn, DatasetPoint.parseFullResync(reply));
         return true;
       }
+      case BaseFirstTerms.REPLY -> {
+        DatasetPoint point = DatasetPoint.parseFullResync(reply);
+        follower.onBaseFirst(link, point.id(), point.offset());
+        isBaseFirst = true;
+        receiveFullSync(conn, point);
+        return true;
+      }
       case "+RDBCHANNELSYNC", "+DUALCHANNELSYNC" -> {
         channel.receive(conn, link.connect(), input, reply, this::receiveFullSync);
         return true;
@@ -192,15 +207,23 @@ final class LinkSession {
     }
     boolean isRequired = position.wantsFullSync() || link.needsFullSync();
     isRepairing = !isRequired && follower.beginsRepair(link, conn);
-    return isRequired || isRepairing
-        ? conn.request("PSYNC", "?", "-1")
-        : conn.request("PSYNC", id, firstByte);
+    if (isRequired || isRepairing) {
+      return conn.request("PSYNC", "?", "-1");
+    }
+    List<String> options = follower.returnOptions(link);
+    if (!options.isEmpty()) {
+      // An earlier release refuses them, and sends all that was missed.
+      String _ =
+          conn.request(
+              Stream.concat(Stream.of("REPLCONF"), options.stream()).toArray(String[]::new));
+    }
+    return conn.request("PSYNC", id, firstByte);
   }
 
   private void receiveFullSync(MasterConnection conn, DatasetPoint point)
       throws IOException, InterruptedException {
     link.enter(LinkState.SYNC);
-    if (!legacySync) {
+    if (!legacySync && !isBaseFirst) {
       follower.onFullSyncAnnounced();
     }
     datasets.receive(conn, point);

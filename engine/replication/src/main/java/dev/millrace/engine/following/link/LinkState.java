@@ -8,7 +8,7 @@ import java.util.Locale;
  *
  * <pre>
  *   CONNECT → CONNECTING → HANDSHAKE ─┬─ +CONTINUE ───────────────────────────────┬→ CONNECTED
- *                                     ├─ +FULLRESYNC → SYNC (received, installed) ┤
+ *                                     ├─ +FULLRESYNC, +BASEFIRST → SYNC ──────────┤
  *                                     └─ +RDBCHANNELSYNC, +DUALCHANNELSYNC → SYNC ┘
  *                    (RDB on a second connection while the stream is buffered)
  * </pre>

@@ -9,6 +9,7 @@ import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.replication.LinkStatus;
 import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -85,6 +86,22 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     default boolean beginsRepair(MasterLink link, MasterConnection conn)
         throws IOException, InterruptedException {
       return false;
+    }
+
+    /** The arguments of a REPLCONF that precedes a PSYNC at our position; empty for none. */
+    default List<String> returnOptions(MasterLink link) throws InterruptedException {
+      return List.of();
+    }
+
+    /**
+     * Called when the master has accepted our position, but sends a later base first. The base is
+     * then received like a full sync.
+     *
+     * @param id the master's current ID
+     */
+    default void onBaseFirst(MasterLink link, ReplicationId id, long baseOffset)
+        throws IOException, InterruptedException {
+      throw new IOException("the master sends a base first, which this replica has not asked for");
     }
 
     /** Reports whether the target accepted PSYNC … FAILOVER and became the master. */
@@ -308,6 +325,11 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     return session.isRepairing();
   }
 
+  /** Whether this connection has begun with a base that comes before the missed stream. */
+  public boolean isBaseFirst() {
+    return session.isBaseFirst();
+  }
+
   /** Whether a compressed replication stream is being received. */
   public boolean isCompressed() {
     return session.isCompressed();
@@ -328,6 +350,12 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   /** The reason for the last disconnect or failed attempt; empty if there was none. */
   public String downReason() {
     return loss.reason();
+  }
+
+  /** Drops a healthy connection to resync, and logs no failure. */
+  public void reconnect() {
+    loss.expect();
+    disconnect();
   }
 
   /** Drops the connection; the link then reconnects. */

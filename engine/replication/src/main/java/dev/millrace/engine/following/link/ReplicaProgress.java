@@ -1,5 +1,6 @@
 package dev.millrace.engine.following.link;
 
+import dev.millrace.aof.resync.BaseFirstTerms;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -25,7 +26,7 @@ public final class ReplicaProgress {
   private long awaited = NOT_AWAITED;
   private boolean ackRequested;
   private volatile boolean isWritable = true;
-  private volatile long skippedBytes;
+  private volatile long gapStart = BaseFirstTerms.NO_GAP;
 
   // The longest wait for the executor since the last ACK.
   private final AtomicLong queuedMillis = new AtomicLong();
@@ -71,8 +72,8 @@ public final class ReplicaProgress {
     return value != before;
   }
 
-  void skipped(long bytes) {
-    skippedBytes = bytes;
+  void gap(long start) {
+    gapStart = start;
   }
 
   /** Lets a leader that waits for each ACK tell a slow executor from a long round trip. */
@@ -98,8 +99,9 @@ public final class ReplicaProgress {
         words.addAll(List.of("QUEUED", Long.toString(queued)));
       }
     }
-    if (skippedBytes > 0) {
-      words.addAll(List.of("SKIPPED", Long.toString(skippedBytes)));
+    long gap = gapStart;
+    if (gap != BaseFirstTerms.NO_GAP) {
+      words.addAll(List.of(BaseFirstTerms.GAP_OPTION, Long.toString(gap)));
     }
     if (!isWritable) {
       words.addAll(List.of("WRITABLE", "0"));

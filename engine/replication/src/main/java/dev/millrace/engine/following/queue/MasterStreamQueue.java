@@ -1,7 +1,6 @@
 package dev.millrace.engine.following.queue;
 
 import dev.millrace.backlog.Environment;
-import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.core.CatchUp;
 import dev.millrace.engine.core.ReplicaCondition;
@@ -11,14 +10,12 @@ import dev.millrace.engine.following.link.LinkState;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.stream.MasterStream;
 import dev.millrace.engine.following.stream.StreamPipe;
-import dev.millrace.engine.persistence.SkipState;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.RequestRing;
 import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.recovery.StreamBatch;
 import dev.millrace.engine.recovery.UnsupportedCommandException;
 import java.io.IOException;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -41,8 +38,7 @@ public final class MasterStreamQueue implements Slice, AutoCloseable {
   private final CurrentLink link;
   private final MasterStream applier;
   private final Delay delay;
-  private final Skipping skipping;
-  private final ReplayMeter meter = new ReplayMeter();
+
   private final ReplicaPosition position;
   private final ReplicaCondition condition;
   private final ReplicationStream stream;
@@ -55,8 +51,6 @@ public final class MasterStreamQueue implements Slice, AutoCloseable {
 
   /** The master's offset of the pipe's first byte. */
   private long pipeOffset;
-
-  private long skippedBeforePipe;
 
   /** When the pipe ceased to be empty. Set by the link's thread. */
   private volatile long waitingSinceNanos = NOT_WAITING;
@@ -90,7 +84,7 @@ public final class MasterStreamQueue implements Slice, AutoCloseable {
     this.link = link;
     this.applier = applier;
     this.delay = position.delay();
-    this.skipping = position.skipping();
+
     this.position = position;
     this.condition = position.condition();
     this.stream = stream;
@@ -104,29 +98,13 @@ public final class MasterStreamQueue implements Slice, AutoCloseable {
       close();
       pipe = opened;
       pipeOffset = offset;
-      skippedBeforePipe = skipping.skippedBytes();
-      from.acks().skipped(0);
+
       boolean isFull = from.state() == LinkState.SYNC;
       pace.begin(master, isFull ? CatchUp.Resync.FULL : CatchUp.Resync.PARTIAL);
     } else {
       opened.discard();
     }
     return opened;
-  }
-
-  public ReplayMeter meter() {
-    return meter;
-  }
-
-  /** The offset that this replica acknowledges. */
-  public long reportedOffset() {
-    return skipping.reportedOffset();
-  }
-
-  /** Writes the INFO fields about skipping to the master's base. */
-  public void writeSkipping(InfoWriter out) {
-    out.field("repl_skip_state", skipping.state().name().toLowerCase(Locale.ROOT));
-    out.field("repl_skipped_bytes", skipping.skippedBytes());
   }
 
   /** Number of queued bytes. */
@@ -151,23 +129,9 @@ public final class MasterStreamQueue implements Slice, AutoCloseable {
     if (unsupported != null) {
       stuckAt(unsupported);
     }
-    updateSkipping(nowMillis);
+
     updatePace(nowMillis);
     return more || canContinue();
-  }
-
-  private void updateSkipping(long nowMillis) {
-    boolean wasBehind = skipping.state().isBehind();
-    skipping.update(nowMillis);
-    MasterLink open = link.get();
-    if (wasBehind && open != null) {
-      open.acks().skipped(skipping.skippedBytes() - skippedBeforePipe);
-      open.acks().applied(reportedOffset());
-      if (condition.isDiverged()) {
-        close();
-        open.disconnect("the dataset needs a full sync");
-      }
-    }
   }
 
   private void applyIfPossible(long nowMillis) {
@@ -187,7 +151,6 @@ public final class MasterStreamQueue implements Slice, AutoCloseable {
     return hasBatch()
         && stream.hasRoom()
         && !isSnapshotCongested.getAsBoolean()
-        && !skipping.holdsStream()
         && !pace.isPaused();
   }
 
@@ -202,12 +165,9 @@ public final class MasterStreamQueue implements Slice, AutoCloseable {
     }
   }
 
-  /**
-   * Applies all queued commands, ignoring pauses and backpressure. After skipping, they only join
-   * those that are replayed from the AOF.
-   */
+  /** Applies all queued commands, ignoring pauses and backpressure. */
   public void applyAll() {
-    skipping.cancel("the link to the master has ended");
+
     while (hasBatch()) {
       applyNext();
     }
@@ -222,15 +182,14 @@ public final class MasterStreamQueue implements Slice, AutoCloseable {
     StreamBatch batch = Objects.requireNonNull(source.peek());
     MasterLink from = Objects.requireNonNull(link.get());
     long before = stream.offset();
-    long startNanos = environment.nanoTime();
+
     if (dropsLinkAtGap(from, batch)) {
       return;
     }
     try {
       if (delay.isOn()) {
         delay.journal(batch);
-      } else if (skipping.state() == SkipState.SKIPPING) {
-        skipping.take(batch);
+
       } else {
         applier.apply(batch, batch.end());
       }
@@ -238,15 +197,15 @@ public final class MasterStreamQueue implements Slice, AutoCloseable {
         return;
       }
       source.removeIfApplied();
-      meter.executed(stream.offset() - before, startNanos, environment.nanoTime(), canContinue());
+
       reportWait(from);
-      from.acks().applied(reportedOffset());
+      from.acks().applied(stream.offset());
       if (stream.offset() != before && delay.unsupported() == null) {
         condition.advanced();
       }
     } catch (UnsupportedCommandException e) {
       stuckAt(e);
-      from.acks().applied(reportedOffset());
+      from.acks().applied(stream.offset());
       disconnect(from, e);
     } catch (IOException e) {
       LOG.error("dropping the link to the master: {}", e.getMessage());
@@ -306,7 +265,7 @@ public final class MasterStreamQueue implements Slice, AutoCloseable {
    * will resend.
    */
   public void restart() {
-    skipping.cancel("the link to the master has ended");
+
     close();
     if (!delay.isOn()) {
       applier.restart();

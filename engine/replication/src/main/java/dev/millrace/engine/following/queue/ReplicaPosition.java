@@ -13,20 +13,14 @@ import dev.millrace.engine.following.delay.Delay;
 public final class ReplicaPosition {
   private final ReplicaCondition condition;
   private final Delay delay;
-  private final Skipping skipping;
 
-  public ReplicaPosition(ReplicaCondition condition, Delay delay, Skipping skipping) {
-    this.skipping = skipping;
+  public ReplicaPosition(ReplicaCondition condition, Delay delay) {
     this.condition = condition;
     this.delay = delay;
   }
 
   public ReplicaCondition condition() {
     return condition;
-  }
-
-  public Skipping skipping() {
-    return skipping;
   }
 
   Delay delay() {
@@ -43,7 +37,7 @@ public final class ReplicaPosition {
 
   /** Whether {@link #reconfigureDelay} would change anything. */
   boolean isDelayOutdated() {
-    return !skipping.state().isBehind() && delay.needsReconfigure(!condition.isDiverged());
+    return delay.needsReconfigure(!condition.isDiverged());
   }
 
   /**
@@ -53,14 +47,12 @@ public final class ReplicaPosition {
    * @throws CommandError if it still has commands to apply
    */
   public void requireEndReached() {
-    if (!skipping.state().isBehind()) {
-      delay.requireEndReached();
-    }
+    delay.requireEndReached();
   }
 
   /** Whether a promotion would discard no write, except those after an {@code ApplyLimit}. */
   public boolean isEndReached() {
-    return !skipping.state().isBehind() && delay.isEndReached();
+    return delay.isEndReached();
   }
 
   public boolean isDelayed() {
@@ -69,7 +61,7 @@ public final class ReplicaPosition {
 
   /** Turns delayed replication off. Commands that are still waiting will never be applied. */
   public void endDelay() {
-    skipping.cancel("the dataset is being promoted or replaced");
+
     if (!delay.isCaughtUp()) {
       condition.diverged();
     }

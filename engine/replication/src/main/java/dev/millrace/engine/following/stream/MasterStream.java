@@ -116,11 +116,6 @@ public final class MasterStream implements StreamApplier.Source, AutoCloseable {
     digests.startIfDue();
   }
 
-  /** Appends a batch up to the index {@code end}, without executing its writes. */
-  public void skip(StreamBatch batch, int end) throws IOException {
-    applier.skip(batch, end);
-  }
-
   @Override
   public void unsupported(String description, boolean isPartlyApplied) throws IOException {
     throw UnsupportedCommandException.ofMaster(description, isPartlyApplied);

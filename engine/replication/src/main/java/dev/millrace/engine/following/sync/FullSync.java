@@ -5,7 +5,6 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Loading;
-import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.UnloadableRdbException;
 import dev.millrace.engine.keyspace.LaterType;
@@ -13,7 +12,6 @@ import dev.millrace.engine.keyspace.SourceFacts;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.recovery.OldRedis;
 import dev.millrace.engine.recovery.RdbAux;
-import dev.millrace.engine.recovery.RdbHistory;
 import dev.millrace.engine.snapshot.KeyspaceLoader;
 import dev.millrace.engine.snapshot.RdbFormatException;
 import dev.millrace.engine.snapshot.RdbHeader;
@@ -43,7 +41,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Then {@code AofLifeCycle} replaces the AOF with one that starts from the new base snapshot.
  * During that change, the executor atomically swaps the datasets and restarts the replication
- * stream at the master's offset.
+ * stream at the master's offset. A base that comes first keeps the old AOF ({@link BaseInstall}).
  *
  * <p>A resumed transfer is always stored on disk first, and loaded only once it is complete and
  * verified. A link that keeps breaking therefore causes no repeated loading.
@@ -66,7 +64,7 @@ final class FullSync implements MasterLink.Copy {
   private final SecondDatasetRoom room;
   private final FullSyncStore log;
   private final DatasetSwitch datasetSwitch;
-  private final LostMaster lostMaster;
+  private final BaseInstall install;
   private @Nullable RdbLoad incoming;
   private Map<String, String> auxFields = Map.of();
   private boolean flushed;
@@ -86,7 +84,7 @@ final class FullSync implements MasterLink.Copy {
       SecondDatasetRoom room,
       FullSyncStore log,
       DatasetSwitch datasetSwitch,
-      LostMaster lostMaster) {
+      BaseInstall install) {
     this.environment = executor.environment();
     this.config = config;
     this.executor = executor;
@@ -97,7 +95,7 @@ final class FullSync implements MasterLink.Copy {
     this.room = room;
     this.log = log;
     this.datasetSwitch = datasetSwitch;
-    this.lostMaster = lostMaster;
+    this.install = install;
   }
 
   @Override
@@ -124,7 +122,7 @@ final class FullSync implements MasterLink.Copy {
       }
     } catch (IOException e) {
       if (e instanceof UnloadableRdbException || e instanceof BaseMismatchException) {
-        log.reject();
+        reject();
       }
       report(e);
       throw e;
@@ -195,6 +193,7 @@ final class FullSync implements MasterLink.Copy {
 
   /** Flushes the old dataset to free memory for the new one. */
   private void flushOldDataset(long rdbBytes) throws IOException, InterruptedException {
+    refuseFor(install.refusalOfFlush());
     LOG.info("MASTER <-> REPLICA sync: Flushing old data");
     try (IncomingDataset emptyDataset = new IncomingDataset(environment, config, terms.policy())) {
       emptyDataset.handOver();
@@ -240,22 +239,12 @@ final class FullSync implements MasterLink.Copy {
     if (next == null) {
       throw new IOException("nothing was received");
     }
-    long keys = next.dataset.keyspace.size();
-    ReplicationHistory history =
-        RdbHistory.completed(offer.master().history(), auxFields, offer.offset());
-    MasterHistory master = offer.master().with(history);
-    String refusal =
-        flushed ? null : executor.call(() -> lostMaster.refusalOfDataset(link, master, keys));
-    if (refusal != null) {
-      // The master seems to have lost its data, so delete the RDB that it sent. The next full sync
-      // must fetch the master's current data instead of resuming this transfer.
-      log.reject();
-      throw new IOException(refusal);
-    }
+    refuseFor(install.refusal(next, flushed));
+    ReplicationHistory history = install.history(next);
     log.fsync();
     datasetSwitch.run(
         link,
-        log,
+        install.aof(),
         new DatasetSwitch.Next(
             next.dataset,
             next.libraries,
@@ -263,9 +252,23 @@ final class FullSync implements MasterLink.Copy {
             RdbAux.selectedDatabase(auxFields),
             history,
             auxFields.containsKey(RdbHeader.ReplicationPoint.SYNC_LESS)));
+    install.installed();
     link.fullSynced(auxFields);
     OldRedis.warnIfWriterOf(auxFields);
     room.onLoadSucceeded();
+  }
+
+  private void refuseFor(@Nullable String refusal) throws IOException {
+    if (refusal != null) {
+      reject();
+      throw new IOException(refusal);
+    }
+  }
+
+  /** Deletes the RDB, so that the next attempt gets the master's current data instead. */
+  private void reject() {
+    log.reject();
+    install.rejected();
   }
 
   @Override

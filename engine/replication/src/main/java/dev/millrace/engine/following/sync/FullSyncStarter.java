@@ -4,6 +4,7 @@ import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.resync.BaseTrailer;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.SystemMemory;
+import dev.millrace.engine.following.history.BaseFirst;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.keyspace.Keyspace;
@@ -28,6 +29,7 @@ public final class FullSyncStarter {
   private final DatasetSwitch datasetSwitch;
   private final LostMaster lostMaster;
   private final PartialBaseKeeper partialBase;
+  private final BaseFirst baseFirst;
   private final SecondDatasetRoom room =
       new SecondDatasetRoom(SystemMemory.CURRENT::availableBytes);
 
@@ -44,7 +46,9 @@ public final class FullSyncStarter {
       CurrentAof aof,
       DatasetSwitch datasetSwitch,
       LostMaster lostMaster,
-      PartialBaseKeeper partialBase) {
+      PartialBaseKeeper partialBase,
+      BaseFirst baseFirst) {
+    this.baseFirst = baseFirst;
     this.config = config;
     this.executor = executor;
     this.liveDataset = liveDataset;
@@ -85,8 +89,12 @@ public final class FullSyncStarter {
             ? resumable
             : new OneShotBaseStore(
                 terms.log(), offer.offset(), () -> bufferDirectory(offer, terms));
+    BaseInstall install =
+        offer.link().isBaseFirst()
+            ? new BaseInstall.AfterGap(executor, baseFirst, offer, log)
+            : new BaseInstall.Replacing(executor, lostMaster, offer, log);
     return new FullSync(
-        config, executor, liveDataset, offer, terms, room, log, datasetSwitch, lostMaster);
+        config, executor, liveDataset, offer, terms, room, log, datasetSwitch, install);
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.millrace.engine.following.sync;
 
+import dev.millrace.aof.base.BaseDraft;
 import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.channels.WritableByteChannel;
@@ -44,6 +45,9 @@ interface FullSyncStore extends DatasetSwitch.ReplacementAof, AutoCloseable {
    * that little disk work remains for the switch to the new AOF.
    */
   void fsync() throws IOException;
+
+  /** The stored RDB after {@link #fsync}; null if there is no AOF. */
+  @Nullable BaseDraft base();
 
   /**
    * Deletes the stored RDB. The file is kept in two cases: it has become the base snapshot of an

@@ -76,7 +76,7 @@ public final class KeyspaceSwap {
   }
 
   /** Makes the save points count every key as changed. */
-  void countAsChanged() {
+  public void countAsChanged() {
     dataset.call.changedWithoutCommand(Math.max(1, dataset.keyspace.size()));
   }
 

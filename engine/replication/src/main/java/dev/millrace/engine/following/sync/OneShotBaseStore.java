@@ -94,6 +94,11 @@ final class OneShotBaseStore implements FullSyncStore {
   }
 
   @Override
+  public @Nullable BaseDraft base() {
+    return draft;
+  }
+
+  @Override
   public void replaceOldLog(ReplicationHistory history) throws IOException {
     if (log != null && draft != null) {
       log.restart(draft, history);

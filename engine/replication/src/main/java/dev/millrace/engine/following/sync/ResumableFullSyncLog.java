@@ -103,6 +103,11 @@ final class ResumableFullSyncLog implements FullSyncStore {
   }
 
   @Override
+  public @Nullable BaseDraft base() {
+    return draft;
+  }
+
+  @Override
   public void replaceOldLog(ReplicationHistory history) throws IOException {
     if (log != null) {
       log.restart(Objects.requireNonNull(draft), history);

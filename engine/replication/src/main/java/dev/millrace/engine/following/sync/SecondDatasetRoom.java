@@ -49,7 +49,7 @@ public final class SecondDatasetRoom {
   }
 
   /** As {@link #hasRoomFor}, for a dataset that is loaded only if it fits. */
-  boolean fits(long wantedBytes) {
+  public boolean fits(long wantedBytes) {
     return wantedBytes + RESERVE_BYTES <= availableBytes.getAsLong();
   }
 

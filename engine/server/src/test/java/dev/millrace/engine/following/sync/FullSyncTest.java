@@ -46,7 +46,8 @@ class FullSyncTest extends SwitchFixture {
             new PartialBaseKeeper(
                 parts.store.log(),
                 () -> directory,
-                new BackgroundThread(parts.core.jobs(), executor::submit)));
+                new BackgroundThread(parts.core.jobs(), executor::submit)),
+            null);
   }
 
   /** Receives an empty RDB on a separate thread, as the master link does. */

@@ -1,7 +1,6 @@
-package dev.millrace.engine.following.sync;
+package dev.millrace.engine.following.history;
 
-import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.transfer.BaseOffer;
+import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.Subscriptions;
@@ -17,18 +16,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the reasons for which a replica must execute its stream, although the master's base would
- * be faster. Each method returns the reason, or null.
+ * Finds the reasons for which a replica must execute all that it has missed. Each method returns
+ * the reason, or null.
  *
  * <p>Owned by: executor thread.
  */
-public record SkipObstacles(
+public record BaseFirstObstacles(
     Config config,
     Storage storage,
     Keyspace keyspace,
     ReplicaCondition condition,
     Clients clients) {
-
   private static final String HELLO_CHANNEL = "__sentinel__:hello";
 
   /** Looks at this server, at any time until the base has replaced the dataset. */
@@ -37,25 +35,41 @@ public record SkipObstacles(
     if (settings.replSkipReplay.value() == SkipReplay.NO
         || settings.replApplyDelay.value() > 0
         || settings.replApplyUntil.value() >= 0
-        || config.persistence.skipUnsupportedTypes.value()) {
-      return "a directive rules that out";
+        || config.persistence.skipUnsupportedTypes.value()
+        || config.consensus.isOn()) {
+      return "a directive rules out taking the master's base first";
     }
-    if (!isAofSound()) {
+    if (!storage.lifeCycle().isSound()) {
       return "the AOF is off, cannot be written or needs a repair";
     }
-    if (!condition.matchesHistory() || condition.isStuck() || isMixed(keyspace)) {
-      return "this replica's dataset is not just what its stream has produced";
-    }
+    boolean isApplied = storage.store().position().offset() == storage.store().stream().offset();
+    return isApplied && condition.matchesHistory() && !condition.isStuck() && !isMixed(keyspace)
+        ? null
+        : "this replica's dataset is not just what its stream has produced";
+  }
+
+  /** Looks at the clients before PSYNC. One that comes later has missed nothing of its own time. */
+  @Nullable String ofClients() {
     if (storage.digests().nextOffset() != Long.MAX_VALUE) {
       return "a comparison waits for an offset";
     }
-    return clients.all().stream().anyMatch(SkipObstacles::seesCommands)
+    return clients.all().stream().anyMatch(BaseFirstObstacles::seesCommands)
         ? "a subscriber or MONITOR would miss commands"
         : null;
   }
 
-  boolean isAofSound() {
-    return storage.lifeCycle().isSound();
+  /** Looks at a base that was loaded for this offset (law L5). Any thread. */
+  public static @Nullable String ofBase(
+      Keyspace loaded, Map<String, String> aux, long offset, ReplicationHistory history) {
+    RdbHistory saved = RdbHistory.of(aux);
+    if (saved == null
+        || saved.offset() != offset
+        || !history.covers(saved.history().id(), offset)) {
+      return "the master's base is not known to belong to this replication history";
+    }
+    return isMixed(loaded) || aux.containsKey(RdbHeader.ReplicationPoint.SYNC_LESS)
+        ? "the master's base has local writes or lacks data"
+        : null;
   }
 
   private static boolean isMixed(Keyspace keys) {
@@ -68,24 +82,5 @@ public record SkipObstacles(
         || (client.isSubscriber()
             && subscriptions != null
             && !subscriptions.isOnlyTo(HELLO_CHANNEL));
-  }
-
-  /** No segment can be deleted until the base has joined the AOF. */
-  static boolean fitsOnDisk(SegmentedLog log, BaseOffer base) {
-    return log.retention().roomBytesAt(base.offset()) > 2 * base.bytes();
-  }
-
-  /** Looks at a base that was loaded for this offset (law L5). */
-  @Nullable String ofBase(RdbLoad base, long offset) {
-    Map<String, String> aux = base.loader.aux();
-    RdbHistory saved = RdbHistory.of(aux);
-    if (saved == null
-        || saved.offset() != offset
-        || !storage.store().position().history().covers(saved.history().id(), offset)) {
-      return "the base is not known to belong to this replication history";
-    }
-    return isMixed(base.dataset.keyspace) || aux.containsKey(RdbHeader.ReplicationPoint.SYNC_LESS)
-        ? "the base has local writes or lacks data"
-        : null;
   }
 }

@@ -1,0 +1,327 @@
+package dev.millrace.engine.following.history;
+
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.resync.BaseFirstTerms;
+import dev.millrace.aof.retention.LogRetention;
+import dev.millrace.backlog.Cooldown;
+import dev.millrace.backlog.OffsetRange;
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.engine.admin.info.InfoWriter;
+import dev.millrace.engine.config.ReplicationSettings.DisklessLoad;
+import dev.millrace.engine.config.ReplicationSettings.SkipReplay;
+import dev.millrace.engine.core.CatchUp;
+import dev.millrace.engine.core.DataAge;
+import dev.millrace.engine.following.link.CurrentLink;
+import dev.millrace.engine.following.link.LinkState;
+import dev.millrace.engine.following.link.MasterLink;
+import dev.millrace.engine.persistence.Storage;
+import dev.millrace.engine.pipeline.Periodic;
+import dev.millrace.engine.replication.Replicas;
+import dev.millrace.engine.replication.WriteRate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * The replica's side of a return with the base first (decision 0071). It offers the master its
+ * {@link BaseFirstTerms}, and owns the {@link SkipState} from the master's answer until the {@link
+ * HistoryFetch} has closed the gap.
+ *
+ * <p>Owned by: executor thread.
+ */
+public final class BaseFirst implements Periodic {
+  private static final Logger LOG = LoggerFactory.getLogger(BaseFirst.class);
+
+  /** For how long readers wait for a fetch that makes no progress. */
+  private static final long STALL_MILLIS = 60_000;
+
+  /** A connected replica asks for the base once it lags by this much, and by a few bases. */
+  private static final long LAG_BYTES_MIN = 128L << 20;
+
+  private static final int LAG_BASES_MIN = 3;
+
+  private final BaseFirstObstacles obstacles;
+  private final Storage storage;
+  private final CurrentLink link;
+  private final Replicas replicas;
+  private final LongPredicate hasMemoryFor;
+  private final Runnable onSwap;
+  private final LongSupplier clockMillis;
+  private final Cooldown sinceProgress = new Cooldown(STALL_MILLIS);
+  private final WriteRate rate = new WriteRate();
+  private SkipState state = SkipState.NONE;
+  private long skippedBytes;
+  private long baseFrom;
+  private long gapStart = BaseFirstTerms.NO_GAP;
+
+  /** The bytes that the present phase has yet to receive. */
+  private long leftBytes;
+
+  /** Why the state is {@code INCOMPLETE}. */
+  private String cause = "";
+
+  /** Why the attempts since the last progress have failed; empty if none has. */
+  private String failure = "";
+
+  /** After a base has proved unusable, the next connection gets a plain partial resync. */
+  private boolean hasFailed;
+
+  /** The lag at which the link reconnects, to offer the terms again. */
+  private long askAtLagBytes = Long.MAX_VALUE;
+
+  /**
+   * Begins without a return.
+   *
+   * @param hasMemoryFor whether a dataset of that size fits beside the live one
+   * @param onSwap runs when a base has replaced the dataset
+   */
+  public BaseFirst(
+      BaseFirstObstacles obstacles,
+      CurrentLink link,
+      Replicas replicas,
+      LongPredicate hasMemoryFor,
+      Runnable onSwap,
+      LongSupplier clockMillis) {
+    this.obstacles = obstacles;
+    this.storage = obstacles.storage();
+    this.link = link;
+    this.replicas = replicas;
+    this.hasMemoryFor = hasMemoryFor;
+    this.onSwap = onSwap;
+    this.clockMillis = clockMillis;
+  }
+
+  /** The options of REPLCONF that precede a PSYNC to a Millrace master. */
+  public List<String> options() {
+    List<String> options = new ArrayList<>();
+    List<OffsetRange> gaps = gaps();
+    if (!gaps.isEmpty()) {
+      options.addAll(List.of(BaseFirstTerms.GAP_OPTION, Long.toString(gaps.getFirst().start())));
+    }
+    if (mayAsk()) {
+      options.addAll(List.of(BaseFirstTerms.OPTION, terms().text()));
+    }
+    return options;
+  }
+
+  private boolean mayAsk() {
+    return !hasFailed && obstacle() == null && obstacles.ofClients() == null;
+  }
+
+  private BaseFirstTerms terms() {
+    LogRetention retention = storage.store().log().require().retention();
+    boolean hasReaders = retention.isFollowed() || replicas.anyNeedsStream();
+    return new BaseFirstTerms(
+        obstacles.config().replication.replSkipReplay.value() == SkipReplay.ALWAYS,
+        retention.roomBytes() / 2,
+        hasReaders ? retention.claimableBytes() : Long.MAX_VALUE);
+  }
+
+  /** Why no base may replace the dataset now; null if one may. */
+  public @Nullable String obstacle() {
+    return obstacles.ofServer();
+  }
+
+  /** This server's replication IDs, which a base that comes first does not change. */
+  public ReplicationHistory history() {
+    return storage.store().position().history();
+  }
+
+  /** Called when the master announces its base. Returns whether that may be received. */
+  public boolean begins(long baseOffset) {
+    baseFrom = storage.store().stream().offset();
+    if (baseOffset <= baseFrom || obstacle() != null) {
+      failed();
+      return false;
+    }
+    LOG.info(
+        "Successful partial resynchronization with master. Its base at offset {} comes first, and"
+            + " the {} that this replica has missed from offset {} follow once it is current",
+        baseOffset,
+        InfoWriter.human(baseOffset - baseFrom),
+        baseFrom);
+    return true;
+  }
+
+  /** Called when a base has proved unusable. */
+  public void failed() {
+    hasFailed = true;
+  }
+
+  /** Called when the base at this offset has become the dataset. */
+  public void loaded(long baseOffset) {
+    skippedBytes += baseOffset - baseFrom;
+    onSwap.run();
+    LOG.info(
+        "The master's base has replaced the dataset, so {} bytes were not executed",
+        baseOffset - baseFrom);
+    expectFetch();
+  }
+
+  /** Called when the stream of a new connection begins. Its master may have what another lacked. */
+  public void streamBegins(MasterLink from, boolean isMillrace) {
+    long lagBytes = from.isBaseFirst() ? 0 : obstacles.condition().age().lagBytes();
+    // The master has just declined at the present lag.
+    askAtLagBytes =
+        isMillrace && !hasFailed ? Math.max(LAG_BYTES_MIN, 2 * lagBytes) : Long.MAX_VALUE;
+    hasFailed = false;
+    expectFetch();
+  }
+
+  private void expectFetch() {
+    progressed();
+    tick(clockMillis.getAsLong());
+  }
+
+  /** The offset from which the stream is to be fetched, or {@code NO_GAP}. */
+  long gapStart() {
+    return gapStart;
+  }
+
+  /** Whether the gaps of the AOF, if any, are expected to close. */
+  public boolean isFetchExpected() {
+    return cause.isEmpty();
+  }
+
+  /**
+   * Called when the fetch has received more. After a limit or a stall, only a segment that has been
+   * added shows that it works again.
+   */
+  void received(boolean hasAdded) {
+    if (hasAdded || (isFetchExpected() && failure.isEmpty())) {
+      progressed();
+    }
+  }
+
+  /** Called when an attempt at the fetch has failed. */
+  void interrupted(String why) {
+    failure = why;
+  }
+
+  private void progressed() {
+    failure = "";
+    sinceProgress.start(clockMillis.getAsLong());
+    cause = "";
+  }
+
+  /** Called when the fetch cannot go on. It is no fault if retention would not keep the rest. */
+  void limited(String why, boolean isFault) {
+    if (state == SkipState.FETCHING && cause.isEmpty()) {
+      LOG.atLevel(isFault ? Level.WARN : Level.INFO)
+          .log(
+              "This replica's AOF lacks {} of what it had missed: {}. Its dataset is complete, and"
+                  + " what precedes offset {} can be restored until retention deletes it.",
+              InfoWriter.human(leftBytes),
+              why,
+              gapStart);
+      cause = why;
+    }
+  }
+
+  @Override
+  public void tick(long nowMillis) {
+    MasterLink open = link.get();
+    List<OffsetRange> gaps = open == null ? List.of() : gaps();
+    if (gaps.isEmpty() || !sinceProgress.wasStarted()) {
+      progressed();
+    } else if (sinceProgress.isOver(nowMillis)) {
+      limited(
+          "the fetch has made no progress for a minute"
+              + (failure.isEmpty() ? "" : " (" + failure + ")"),
+          true);
+    }
+    if (open != null && open.isBaseFirst() && open.state() == LinkState.SYNC && !isSwapped()) {
+      enter(SkipState.LOADING, Math.max(0, open.rdbBytes() - open.rdbBytesRead()));
+    } else if (gaps.isEmpty()) {
+      enter(SkipState.NONE, 0);
+    } else {
+      enter(
+          isFetchExpected() ? SkipState.FETCHING : SkipState.INCOMPLETE,
+          gaps.stream().mapToLong(OffsetRange::lengthBytes).sum());
+    }
+    gapStart = gaps.isEmpty() ? BaseFirstTerms.NO_GAP : gaps.getFirst().start();
+    rate.sample(-leftBytes, nowMillis);
+    if (open != null) {
+      open.acks().gap(isFetchExpected() ? gapStart : BaseFirstTerms.NO_GAP);
+      askIfFarBehind(open);
+    }
+  }
+
+  private boolean isSwapped() {
+    return storage.store().stream().offset() > baseFrom;
+  }
+
+  private List<OffsetRange> gaps() {
+    SegmentedLog log = storage.store().log().log();
+    return log == null ? List.of() : log.gaps();
+  }
+
+  private void enter(SkipState next, long left) {
+    leftBytes = left;
+    if (next == state) {
+      return;
+    }
+    SegmentedLog log = storage.store().log().log();
+    if (next == SkipState.FETCHING) {
+      LOG.info(
+          "Fetching the {} that this replica has missed, behind the live stream",
+          InfoWriter.human(left));
+    } else if (next == SkipState.NONE
+        && log != null
+        && log.held().start() <= gapStart
+        && state != SkipState.LOADING
+        && log.gaps().isEmpty()) {
+      LOG.info("This replica has fetched all that it had missed, and its AOF is complete");
+    }
+    state = next;
+    rate.restart();
+  }
+
+  /**
+   * Reconnects if the base has become the shorter way. Never without memory for both datasets,
+   * because a write peak would then empty all replicas at once, and never during a fetch, because a
+   * link that is slower than the writes would then carry base after base.
+   */
+  private void askIfFarBehind(MasterLink open) {
+    DataAge age = obstacles.condition().age();
+    if (age.lagBytes() >= askAtLagBytes
+        && age.lagBytes() >= LAG_BASES_MIN * storage.store().log().baseBytes()
+        && age.lagMillis() >= CatchUp.CAUGHT_UP_MILLIS
+        && state == SkipState.NONE
+        && open.isConnected()
+        && obstacles.config().replication.replDisklessLoad.value() == DisklessLoad.SWAPDB
+        && mayAsk()
+        && hasMemoryFor.test(obstacles.keyspace().usedBytes())) {
+      LOG.info(
+          "This replica lags by {}, and reconnects to ask for the master's base first",
+          InfoWriter.human(age.lagBytes()));
+      askAtLagBytes = Long.MAX_VALUE;
+      open.reconnect();
+    }
+  }
+
+  /** Writes the INFO fields of a replica. */
+  public void write(InfoWriter out) {
+    long nowMillis = clockMillis.getAsLong();
+    tick(nowMillis);
+    double bytesPerSecond =
+        state == SkipState.INCOMPLETE ? 0 : rate.bytesPerSecond(-leftBytes, nowMillis);
+    out.field("repl_skip_state", state.name().toLowerCase(Locale.ROOT));
+    out.field("repl_skipped_bytes", skippedBytes);
+    out.field("repl_skip_left_bytes", leftBytes);
+    out.field(
+        "repl_skip_left_seconds",
+        leftBytes == 0
+            ? 0
+            : bytesPerSecond > 0 ? (long) Math.ceil(leftBytes / bytesPerSecond) : -1);
+    if (state == SkipState.INCOMPLETE) {
+      out.field("repl_skip_reason", cause.replaceAll("[^ -~]", "?"));
+    }
+  }
+}
