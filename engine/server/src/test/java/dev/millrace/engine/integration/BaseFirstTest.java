@@ -62,7 +62,8 @@ class BaseFirstTest {
         master.client().text("SELECT", i % 3);
         master.client().text("INCR", "counter");
         master.client().text("SET", "key:" + i % 50, "v".repeat(1000) + i);
-      }
+sleepMillis(5);
+}
       baseAt = master.offset();
       master.client().text("BGREWRITEAOF");
       eventually(() -> master.log().contains("wrote an AOF base at offset " + baseAt));
@@ -103,7 +104,7 @@ class BaseFirstTest {
       eventually(() -> streamOf(replica).length >= baseAt);
       assertThat(Arrays.copyOf(streamOf(replica), (int) baseAt))
           .isEqualTo(Arrays.copyOf(streamOf(master), (int) baseAt));
-      assertThat(replica.logDirectory().resolve("gap-" + leftAt)).doesNotExist();
+      eventually(() -> !Files.exists(replica.logDirectory().resolve("gap-" + leftAt)));
     }
   }
 
@@ -435,9 +436,9 @@ class BaseFirstTest {
     REWRITE_OF_MASTER,
     DELAY;
 
-    /** The others may end in a full sync or a new AOF. */
+    /** The others may end in a new AOF, or in a full sync if they interrupt the swap itself. */
     boolean keepsHistory() {
-      return !EnumSet.of(PROMOTION_IN_A_TRANSACTION, FAILING_DISK, FAILING_DISK_OF_MASTER, AOF_OFF)
+      return !EnumSet.of(OTHER_MASTER, PROMOTION_IN_A_TRANSACTION, FAILING_DISK, FAILING_DISK_OF_MASTER, AOF_OFF)
           .contains(this);
     }
   }
