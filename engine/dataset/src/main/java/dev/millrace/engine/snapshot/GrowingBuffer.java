@@ -1,6 +1,7 @@
 package dev.millrace.engine.snapshot;
 
 import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.memory.MemoryWatch;
 import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.memory.Staging;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +67,7 @@ final class GrowingBuffer implements AutoCloseable {
   }
 
   void append(long address, long bytes) {
+    MemoryWatch.require(bytes);
     Memory.copy(address, extend(bytes), bytes);
   }
 
@@ -75,7 +77,7 @@ final class GrowingBuffer implements AutoCloseable {
 
   private Region grow(@Nullable Region full, long needed) {
     long doubled = full == null ? initialBytes : 2 * full.bytes();
-    Region larger = new Region(Math.max(needed, doubled));
+    Region larger = Region.sparse(Math.max(needed, doubled));
     if (full != null) {
       Staging.move(full.address(), larger.address(), size);
       unmap(full);

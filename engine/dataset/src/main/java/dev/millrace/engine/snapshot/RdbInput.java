@@ -3,6 +3,7 @@ package dev.millrace.engine.snapshot;
 import dev.millrace.aof.zstd.Envelope;
 import dev.millrace.aof.zstd.EnvelopeReader;
 import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.memory.MemoryWatch;
 import dev.millrace.engine.memory.Region;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -339,6 +340,8 @@ final class RdbInput implements AutoCloseable {
     long expanded = chunk == null ? 0 : chunk.hints.takeExpanded(at);
     if (expanded == 0) {
       holder.clear();
+      // The decoder frees the compressed bytes as it goes.
+      MemoryWatch.require(Math.max(0, plain - packed.size()));
       expanded = holder.extend(plain);
       if (!LzfDecoder.expand(stringAddress, bytes, expanded, plain)) {
         throw new RdbFormatException("corrupt compressed data in " + what, at);

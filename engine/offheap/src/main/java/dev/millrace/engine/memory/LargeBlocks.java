@@ -63,6 +63,11 @@ final class LargeBlocks {
     // No figure counts a returned block, so it must be gone before memory grows.
     loans.freeReturned();
     long pageBytes = pageBytesFor(bytes);
+    if (use == BlockUse.OVERWRITTEN) {
+      MemoryWatch.requireUnlessStaged(pageBytes);
+    } else {
+      MemoryWatch.require(pageBytes);
+    }
     boolean ownMapping =
         use == BlockUse.TABLE
             ? pageBytes >= Pages.HUGE_PAGE_BYTES
@@ -106,6 +111,7 @@ final class LargeBlocks {
       free(block);
       return moved;
     }
+    MemoryWatch.require(Math.max(0, pageBytes - oldPageBytes));
     if (slotBytes == 0) {
       base = resizeMapping(base, oldPageBytes, pageBytes);
     } else if (pageBytes < oldPageBytes) {
@@ -161,7 +167,10 @@ final class LargeBlocks {
    */
   boolean prepare(long bytes) {
     long pageBytes = pageBytesFor(bytes);
-    return pageBytes < Pages.HUGE_PAGE_BYTES || prepared.prepare(pageBytes);
+    // Prefaulting would take the memory before a watch is asked.
+    return pageBytes < Pages.HUGE_PAGE_BYTES
+        || MemoryWatch.isWatching()
+        || prepared.prepare(pageBytes);
   }
 
   /**

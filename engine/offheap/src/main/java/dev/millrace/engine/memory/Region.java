@@ -32,6 +32,7 @@ public final class Region implements AutoCloseable {
    * @throws OutOfMemoryError if mmap fails
    */
   public Region(long bytes) {
+    MemoryWatch.require(bytes);
     this(bytes, 0);
   }
 
@@ -51,6 +52,14 @@ public final class Region implements AutoCloseable {
    */
   public static Region staggered(long bytes) {
     return new Region(bytes, LINE_BYTES * Math.floorMod(STAGGERED.getAndIncrement(), OFFSETS));
+  }
+
+  /**
+   * Creates a region that may be filled only in part. The caller declares what it fills by {@link
+   * MemoryWatch#require}.
+   */
+  public static Region sparse(long bytes) {
+    return new Region(bytes, 0);
   }
 
   /** Maps a new, empty region and closes this one. If mmap fails, this region stays open. */

@@ -258,6 +258,7 @@ final class SlabHeap {
   }
 
   private long openSlab(int sizeClass) {
+    MemoryWatch.require(SLAB_BYTES);
     long slab = takeSlab();
     long header = headerOfSlab(slab);
     int blockBytes = SizeClass.bytes(sizeClass);

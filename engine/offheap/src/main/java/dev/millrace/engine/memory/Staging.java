@@ -91,6 +91,11 @@ public final class Staging {
     return to & -Pages.PAGE_BYTES;
   }
 
+  /** The size of all open buffers. */
+  static long bytes() {
+    return Arrays.stream(staged).mapToLong(Range::bytes).sum();
+  }
+
   private static boolean isStaged(long address) {
     for (Range range : staged) {
       if (address >= range.address && address < range.address + range.bytes) {
