@@ -21,6 +21,9 @@ public record RdbHeader(
     @Nullable ReplicationPoint replication,
     boolean aofBase,
     Map<String, String> extraFields) {
+  /** The name of the aux field that stores {@link #usedMemoryBytes}. */
+  public static final String USED_MEMORY = "used-mem";
+
   /** The name of the aux field that stores {@code ShardState.slotRecord}. */
   public static final String SLOT_RECORD = "millrace-slots";
 

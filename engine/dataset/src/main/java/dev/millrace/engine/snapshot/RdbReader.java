@@ -148,7 +148,12 @@ public final class RdbReader implements AutoCloseable {
 
   /** Reads only the leading aux fields, and returns whether the RDB ends there. */
   public boolean endsAfterHeader() throws IOException {
-    return readHeaderInto(new HashMap<>()) == RdbFormat.OPCODE_EOF;
+    return endsAfterHeader(new HashMap<>());
+  }
+
+  /** As {@link #endsAfterHeader()}, and adds the aux fields to {@code fields}. */
+  public boolean endsAfterHeader(Map<String, String> fields) throws IOException {
+    return readHeaderInto(fields) == RdbFormat.OPCODE_EOF;
   }
 
   /** Returns the opcode that follows the fields. */

@@ -58,7 +58,7 @@ public final class RdbWriter implements AutoCloseable {
     aux("redis-ver", header.redisVersion());
     aux("redis-bits", "64");
     aux("ctime", Long.toString(header.createdSeconds()));
-    aux("used-mem", Long.toString(header.usedMemoryBytes()));
+    aux(RdbHeader.USED_MEMORY, Long.toString(header.usedMemoryBytes()));
     ReplicationPoint replication = header.replication();
     if (replication != null) {
       aux("repl-stream-db", Integer.toString(replication.selectedDatabase()));

@@ -163,11 +163,24 @@ public final class Dataset implements AutoCloseable {
 
   @Override
   public void close() {
+    close(true);
+  }
+
+  /** Like {@link #close}, but reads no value, because one may be half changed. */
+  public void abandon() {
+    close(false);
+  }
+
+  private void close(boolean isWhole) {
     internal.transaction().close();
     queryClient.transaction().close();
     watches.close();
     waiters.close();
-    keyspace.close();
+    if (isWhole) {
+      keyspace.close();
+    } else {
+      memory.abandon();
+    }
     types.close();
     memory.close();
     clientMemory.close();

@@ -108,7 +108,8 @@ public final class Following implements AutoCloseable {
   private final ReplicaPosition position;
   private final KeyspaceSwap datasets;
   private final BaseFirst baseFirst;
-  private final SelfRepair repair;
+  private final SecondDatasetRoom room = new SecondDatasetRoom(SystemMemory.CURRENT::availableBytes);
+private final SelfRepair repair;
   private final MasterStreamQueue queue;
   private final RollbackProgress rollbackProgress;
   private final StreamOwnership ownership;
@@ -283,7 +284,7 @@ public final class Following implements AutoCloseable {
             core.config(), storage, core.dataset().keyspace, core.condition(), core.clients()),
         link,
         masterSide.replication().replicas(),
-        new SecondDatasetRoom(SystemMemory.CURRENT::availableBytes)::fits,
+        room::fits,
         datasets::countAsChanged,
         core.clock());
   }
@@ -346,7 +347,8 @@ public final class Following implements AutoCloseable {
             datasetSwitch,
             lostMaster,
             partialBase,
-            baseFirst),
+baseFirst,
+room),
         new Rejoin(executor, replication::history, rollback),
         new MasterVetting(
             ageWatch,

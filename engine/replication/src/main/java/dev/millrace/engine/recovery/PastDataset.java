@@ -35,6 +35,7 @@ public final class PastDataset implements AutoCloseable {
   private final Dataset dataset;
   private final CommandTable commands = new CommandTable();
   private final Scripting scripts;
+  private boolean isBroken;
 
   /**
    * Creates an empty dataset.
@@ -138,9 +139,18 @@ public final class PastDataset implements AutoCloseable {
     next.exchange(dataset.keyspace);
   }
 
+  /** Declares that a load has stopped in the middle of a change. Only {@link #close} may follow. */
+  public void markBroken() {
+    isBroken = true;
+  }
+
   @Override
   public void close() {
     scripts.close();
-    dataset.close();
+    if (isBroken) {
+      dataset.abandon();
+    } else {
+      dataset.close();
+    }
   }
 }

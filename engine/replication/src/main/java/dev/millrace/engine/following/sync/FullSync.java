@@ -9,6 +9,7 @@ import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.UnloadableRdbException;
 import dev.millrace.engine.keyspace.LaterType;
 import dev.millrace.engine.keyspace.SourceFacts;
+import dev.millrace.engine.memory.MemoryWatch;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.recovery.OldRedis;
 import dev.millrace.engine.recovery.RdbAux;
@@ -36,7 +37,7 @@ import org.slf4j.LoggerFactory;
  *       served if it has keys.
  *   <li>In place of the old dataset: the RDB is first stored on disk while the old dataset is
  *       served. Then the old dataset is flushed and the file is loaded, while clients get {@code
- *       -LOADING}. A small RDB is loaded without flushing first.
+ *       -LOADING}. A small RDB is loaded without flushing first, if its dataset fits.
  * </ul>
  *
  * <p>Then {@code AofLifeCycle} replaces the AOF with one that starts from the new base snapshot.
@@ -109,16 +110,17 @@ final class FullSync implements MasterLink.Copy {
     }
     try {
       boolean isSmall = offer.isSmall(config);
-      if (!isSmall && !log.isResumed() && loadsAlongside(offer.bytes())) {
+      IncomingRdb arriving = new IncomingRdb(rdb);
+      if (!isSmall && !log.isResumed() && loadsAlongside(arriving)) {
         beginLoadingAlongside();
-        load(new TeeChannel(rdb, log.draft()), offer.expectedBytes());
+        load(new TeeChannel(arriving, log.draft()), offer.expectedBytes());
       } else {
-        if (!isSmall && log.isResumed() && !hasDataset() && loadsAlongside(offer.bytes())) {
+        if (!isSmall && log.isResumed() && !hasDataset() && loadsAlongside(arriving)) {
           // We are resuming an interrupted full sync, and have no old dataset to serve. Reply with
           // -LOADING while the rest of the RDB arrives, as we did before the interruption.
           beginLoadingAlongside();
         }
-        loadStored(log.store(rdb));
+        loadStored(log.store(arriving));
       }
     } catch (IOException e) {
       if (e instanceof UnloadableRdbException || e instanceof BaseMismatchException) {
@@ -129,19 +131,28 @@ final class FullSync implements MasterLink.Copy {
     }
   }
 
-  private boolean loadsAlongside(long rdbBytes) {
-    return terms.loadsAlongside(rdbBytes, offer.datasetBytes(), room);
+  private boolean loadsAlongside(IncomingRdb rdb) {
+    return terms.loadsAlongside(() -> datasetBytes(rdb), room);
+  }
+
+  private long datasetBytes(IncomingRdb rdb) {
+    return offer.datasetBytes() > 0
+        ? offer.datasetBytes()
+        : rdb.datasetBytes(offer.stockFacts() != null);
   }
 
   private void loadStored(long bytes) throws IOException, InterruptedException {
-    if (Loading.isVisibleToClients(config, bytes)) {
-      if (log.isResumed() && loadsAlongside(bytes)) {
+    try (IncomingRdb stored = new IncomingRdb(log.stored())) {
+      if (!Loading.isVisibleToClients(config, bytes)) {
+        // A small file may hold a huge dataset.
+        if (!terms.hasRoom(() -> datasetBytes(stored), room)) {
+          flushOldDataset(bytes);
+        }
+      } else if (log.isResumed() && loadsAlongside(stored)) {
         beginLoadingAlongside();
       } else {
         flushOldDataset(bytes);
       }
-    }
-    try (ReadableByteChannel stored = log.stored()) {
       load(stored, bytes);
     }
   }
@@ -217,15 +228,20 @@ final class FullSync implements MasterLink.Copy {
     if (offer.stockFacts() == null) {
       loader.ofStoredBase();
     }
+    MemoryWatch.Job<KeyspaceLoader> reading =
+        () -> {
+          load.read(from, new LoadMonitor(from, into), link::disconnect);
+          return loader;
+        };
     try {
-      load.read(from, new LoadMonitor(from, into), link::disconnect);
+      boolean isAlone = flushed || terms.keys() == 0;
+      auxFields = (isAlone ? reading.run() : room.watch(into.memory::usedBytes, reading)).aux();
     } catch (RdbFormatException | RuntimeException e) {
       throw new UnloadableRdbException(String.valueOf(e.getMessage()), e);
     } catch (OutOfMemoryError e) {
       room.onOutOfMemory();
       throw new UnloadableRdbException("there is not enough memory: " + e.getMessage(), e);
     }
-    auxFields = loader.aux();
     into.keyspace.skipped().logTotals();
     LOG.info(
         "loaded {} keys from the master in {} ms",
@@ -283,11 +299,10 @@ final class FullSync implements MasterLink.Copy {
     }
   }
 
-  /** Reports load progress, and aborts the load if the master link is closed or memory runs low. */
+  /** Reports load progress, and aborts the load if the master link is closed. */
   private final class LoadMonitor implements RdbReadAhead.Progress {
     private final ReadableByteChannel from;
     private final IncomingDataset into;
-    private long nextCheck = 1;
 
     LoadMonitor(ReadableByteChannel from, IncomingDataset into) {
       this.from = from;
@@ -302,15 +317,6 @@ final class FullSync implements MasterLink.Copy {
         throw new SocketException("Socket closed");
       }
       liveDataset.progressed(bytes, into.memory.usedBytes());
-      if (bytes >= nextCheck && !flushed) {
-        nextCheck = bytes + SecondDatasetRoom.CHECK_INTERVAL_BYTES;
-        if (!room.hasRoomLeft()) {
-          room.onOutOfMemory();
-          throw new IOException(
-              "there is not enough memory for two datasets; the next attempt flushes"
-                  + " the old data first");
-        }
-      }
     }
   }
 

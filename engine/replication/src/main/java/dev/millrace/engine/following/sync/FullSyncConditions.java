@@ -3,6 +3,7 @@ package dev.millrace.engine.following.sync;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.config.ReplicationSettings.DisklessLoad;
 import dev.millrace.engine.keyspace.EvictionPolicy;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,7 +12,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param mode {@code repl-diskless-load}
  * @param keys the current number of keys
- * @param usedBytes the memory used by those keys
  * @param policy the eviction policy, which determines how key accesses are tracked
  * @param sameHistory whether the live dataset is an earlier state of the incoming one
  * @param log the AOF in which the RDB will be stored as a base snapshot, or null
@@ -19,27 +19,23 @@ import org.jspecify.annotations.Nullable;
 record FullSyncConditions(
     DisklessLoad mode,
     long keys,
-    long usedBytes,
     EvictionPolicy policy,
     boolean sameHistory,
     @Nullable SegmentedLog log) {
   /**
-   * A loaded dataset is estimated to be this many times larger than its RDB. The estimate assumes
-   * small keys and a compressed RDB.
-   */
-  static final long MEMORY_PER_RDB_BYTE = 3;
-
-  /**
    * Whether to load the new dataset alongside the current one.
    *
-   * @param rdbBytes the RDB size, or -1 if unknown
-   * @param datasetBytes the memory that the new dataset takes on the master, or -1 if unknown
+   * @param datasetBytes supplies the memory that the new dataset takes, if that matters
    */
-  boolean loadsAlongside(long rdbBytes, long datasetBytes, SecondDatasetRoom room) {
+  boolean loadsAlongside(LongSupplier datasetBytes, SecondDatasetRoom room) {
     if (mode == DisklessLoad.DISABLED || (mode == DisklessLoad.ON_EMPTY_DB && keys > 0)) {
       return false;
     }
-    long estimate = rdbBytes < 0 ? usedBytes : rdbBytes * MEMORY_PER_RDB_BYTE;
-    return keys == 0 || room.hasRoomFor(datasetBytes < 0 ? estimate : datasetBytes);
+    return hasRoom(datasetBytes, room);
+  }
+
+  /** Whether memory allows what {@link #loadsAlongside} asks, whatever the mode. */
+  boolean hasRoom(LongSupplier datasetBytes, SecondDatasetRoom room) {
+    return keys == 0 || room.hasRoomFor(datasetBytes.getAsLong());
   }
 }

@@ -3,7 +3,6 @@ package dev.millrace.engine.following.sync;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.resync.BaseTrailer;
 import dev.millrace.engine.config.Config;
-import dev.millrace.engine.config.SystemMemory;
 import dev.millrace.engine.following.history.BaseFirst;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
@@ -29,9 +28,8 @@ public final class FullSyncStarter {
   private final DatasetSwitch datasetSwitch;
   private final LostMaster lostMaster;
   private final PartialBaseKeeper partialBase;
-  private final BaseFirst baseFirst;
-  private final SecondDatasetRoom room =
-      new SecondDatasetRoom(SystemMemory.CURRENT::availableBytes);
+private final BaseFirst baseFirst;
+private final SecondDatasetRoom room;
 
   /**
    * Creates the starter.
@@ -47,8 +45,9 @@ public final class FullSyncStarter {
       DatasetSwitch datasetSwitch,
       LostMaster lostMaster,
       PartialBaseKeeper partialBase,
-      BaseFirst baseFirst) {
-    this.baseFirst = baseFirst;
+BaseFirst baseFirst,
+SecondDatasetRoom room) {
+this.baseFirst = baseFirst;
     this.config = config;
     this.executor = executor;
     this.liveDataset = liveDataset;
@@ -57,6 +56,7 @@ public final class FullSyncStarter {
     this.datasetSwitch = datasetSwitch;
     this.lostMaster = lostMaster;
     this.partialBase = partialBase;
+    this.room = room;
   }
 
   /**
@@ -131,7 +131,6 @@ public final class FullSyncStarter {
     return new FullSyncConditions(
         config.replication.replDisklessLoad.value(),
         keyspace.size(),
-        keyspace.usedBytes(),
         keyspace.evictionPolicy(),
         liveDataset.belongsToHistory(offer.id()),
         aof.log());

@@ -5,6 +5,7 @@ import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.MasterLink.Position;
+import dev.millrace.engine.memory.MemoryWatch;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import java.io.IOException;
 import java.util.function.Supplier;
@@ -76,6 +77,9 @@ public final class Rejoin {
       long offset = rollback.run(link, fork);
       failedTarget = null;
       return new Position(fork.id(), offset, false);
+    } catch (MemoryWatch.NoRoomException e) {
+      LOG.warn("the rollback to offset {} has stopped: {}", fork.offset(), e.getMessage());
+      return null;
     } catch (IOException | RuntimeException e) {
       // Remember that the rollback to this point failed, so that we do not try it again. If the
       // link was closed, however, the rollback was only interrupted, and a later link may retry it.

@@ -10,6 +10,7 @@ import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.KeyLoadDelay;
 import dev.millrace.engine.following.link.MasterLink;
+import dev.millrace.engine.memory.MemoryWatch;
 import dev.millrace.engine.persistence.CurrentAof;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.recovery.LoadProgress;
@@ -17,6 +18,7 @@ import dev.millrace.engine.recovery.PastDataset;
 import dev.millrace.engine.recovery.PluginCommands;
 import dev.millrace.engine.recovery.UnitScanner;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,7 +43,8 @@ import org.slf4j.LoggerFactory;
  * them until the master link is up.
  *
  * <p>If the rollback fails before it has changed the AOF, the server falls back to a full sync. The
- * old dataset is still intact then, unless it was flushed to free memory.
+ * old dataset is still intact then, unless it was flushed to free memory. A rollback that runs out
+ * of memory beside the old dataset is instead repeated in its place.
  *
  * <p>Owned by: the master link thread.
  */
@@ -149,11 +152,19 @@ public final class Rollback {
                 + " replaying from {}",
             fork.offset(),
             base == null ? "the start of the replication stream" : "the base at offset " + from);
-        boolean alongside = state.keys() == 0 || room.hasRoomFor(state.usedBytes());
+        boolean alongside = state.keys() == 0 || room.hasRoomFor(bytesAtLeast(base, state));
         if (!alongside) {
           flushOldDataset(link, state, bytes);
         }
-        database = past.load(log, base, offset, new LoadMonitor(link, past, alongside));
+        MemoryWatch.Job<Integer> loading =
+            () -> past.load(log, base, offset, new LoadMonitor(link, past));
+        try {
+          boolean isAlone = !alongside || state.keys() == 0;
+          database = isAlone ? loading.run() : room.watch(past::usedBytes, loading);
+        } catch (MemoryWatch.NoRoomException e) {
+          past.markBroken();
+          throw e;
+        }
         cut = log.prepareCut(new DivergencePoint(fork.id(), offset));
       }
       try (cut) {
@@ -185,6 +196,22 @@ public final class Rollback {
       return null;
     }
     throw new IOException("no base from before the divergence point is retained");
+  }
+
+  /**
+   * The memory that the rollback needs before it replays anything. The live dataset caps it,
+   * because the base may come from a stock master, whose figure is too high.
+   */
+  private static long bytesAtLeast(@Nullable BaseInfo base, RollbackStart.State state)
+      throws IOException {
+    long bytes = 0;
+    if (base != null) {
+      try (IncomingRdb rdb = new IncomingRdb(FileChannel.open(base.path()))) {
+        bytes = Math.min(rdb.datasetBytes(false), state.usedBytes());
+      }
+    }
+    // The replay adds to an empty base.
+    return bytes > 0 ? bytes : SecondDatasetRoom.UNKNOWN;
   }
 
   /** Flushes the old dataset to free memory for the new one. */
@@ -225,17 +252,14 @@ public final class Rollback {
     }
   }
 
-  /** Reports load progress, and aborts the load if the link is closed or memory runs out. */
+  /** Reports load progress, and aborts the load if the link is closed. */
   private final class LoadMonitor implements LoadProgress {
     private final MasterLink link;
     private final PastDataset past;
-    private final boolean alongside;
-    private long nextMemoryCheck;
 
-    LoadMonitor(MasterLink link, PastDataset past, boolean alongside) {
+    LoadMonitor(MasterLink link, PastDataset past) {
       this.link = link;
       this.past = past;
-      this.alongside = alongside;
     }
 
     @Override
@@ -244,13 +268,6 @@ public final class Rollback {
       liveDataset.progressed(bytes, past.usedBytes());
       if (link.isClosed()) {
         throw new LoadAbortedException("the master link was closed");
-      }
-      if (alongside && bytes >= nextMemoryCheck) {
-        nextMemoryCheck = bytes + SecondDatasetRoom.CHECK_INTERVAL_BYTES;
-        if (!room.hasRoomLeft()) {
-          room.onOutOfMemory();
-          throw new LoadAbortedException("there is not enough memory for two datasets");
-        }
       }
     }
 

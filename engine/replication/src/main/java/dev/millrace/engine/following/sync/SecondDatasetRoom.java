@@ -1,26 +1,30 @@
 package dev.millrace.engine.following.sync;
 
+import dev.millrace.engine.memory.MemoryWatch;
+import dev.millrace.engine.memory.MemoryWatch.NoRoomException;
+import java.io.IOException;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether a new dataset can be loaded while the current one stays in memory. It considers
- * the available memory, and whether the last attempt ran out of memory.
+ * Decides whether a new dataset is loaded while the current one stays in memory, and stops such a
+ * load before memory runs out. Both go by sizes in memory: the size of an RDB says little about
+ * them.
  *
  * <p>Threads: successive master link threads.
  */
 public final class SecondDatasetRoom {
-  /**
-   * While two datasets are in memory, available memory is rechecked each time this many bytes are
-   * loaded.
-   */
-  static final long CHECK_INTERVAL_BYTES = 16L << 20;
+  /** The size of a dataset that only a load can tell. */
+  static final long UNKNOWN = -1;
+
+  /** Memory that a load must leave to the rest of the system. */
+  static final long RESERVE_BYTES = 48L << 20;
+
+  /** What a load takes besides its dataset: buffers, and slabs that are not full. */
+  static final long OVERHEAD_BYTES = 16L << 20;
 
   private static final Logger LOG = LoggerFactory.getLogger(SecondDatasetRoom.class);
-
-  /** Memory reserved for the rest of the system. */
-  static final long RESERVE_BYTES = 64L << 20;
 
   private final LongSupplier availableBytes;
   private volatile boolean ranOutOfMemory;
@@ -34,28 +38,56 @@ public final class SecondDatasetRoom {
     this.availableBytes = availableBytes;
   }
 
-  /** Whether a dataset of about {@code wantedBytes} can be loaded alongside the current one. */
+  /**
+   * Whether to load a dataset of {@code wantedBytes} alongside the current one. One of {@link
+   * #UNKNOWN} size is tried.
+   */
   boolean hasRoomFor(long wantedBytes) {
-    long available = availableBytes.getAsLong();
-    if (ranOutOfMemory || wantedBytes + RESERVE_BYTES > available) {
-      LOG.warn(
-          "not enough memory to load the new dataset alongside the current one (about"
-              + " {} bytes needed, {} available): flushing the current one first",
-          wantedBytes,
-          available);
-      return false;
+    // An empty dataset may be that of a master that lost its data. It must not cause a flush.
+    if (wantedBytes == 0 || (!ranOutOfMemory && fits(wantedBytes))) {
+      return true;
     }
-    return true;
+    LOG.warn(
+        "not enough memory to load the new dataset alongside the current one ({}): flushing the"
+            + " current one first",
+        ranOutOfMemory
+            ? "the last attempt ran out of memory"
+            : "about "
+                + wantedBytes
+                + " bytes needed, "
+                + availableBytes.getAsLong()
+                + " available");
+    return false;
   }
 
-  /** As {@link #hasRoomFor}, for a dataset that is loaded only if it fits. */
+  /** Whether a second dataset that takes {@code wantedBytes} of memory fits now. */
   public boolean fits(long wantedBytes) {
-    return wantedBytes + RESERVE_BYTES <= availableBytes.getAsLong();
+    return wantedBytes <= MemoryWatch.STEP_BYTES
+        || wantedBytes <= availableBytes.getAsLong() - OVERHEAD_BYTES - RESERVE_BYTES;
   }
 
-  /** Whether enough memory remains to continue loading a second dataset. */
-  boolean hasRoomLeft() {
-    return availableBytes.getAsLong() > RESERVE_BYTES;
+  /**
+   * Runs a load alongside the current dataset.
+   *
+   * @param loadedBytes supplies the memory that the new dataset has allocated
+   * @throws NoRoomException if the load would take the reserve; the next one is then in place
+   */
+  <T> T watch(LongSupplier loadedBytes, MemoryWatch.Job<T> load) throws IOException {
+    long atStart = availableBytes.getAsLong();
+    try {
+      return MemoryWatch.run(
+          bytes -> {
+            // The system does not count pages until they are touched, as those of a new table.
+            long left = Math.min(availableBytes.getAsLong(), atStart - loadedBytes.getAsLong());
+            return bytes <= left - RESERVE_BYTES;
+          },
+          load);
+    } catch (NoRoomException _) {
+      onOutOfMemory();
+      throw new NoRoomException(
+          "there is not enough memory for two datasets; the next attempt flushes the old data"
+              + " first");
+    }
   }
 
   /** Records that memory ran out, so the next attempt flushes the current dataset first. */

@@ -1,9 +1,12 @@
 package dev.millrace.engine.following.sync;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.millrace.engine.config.ReplicationSettings.DisklessLoad;
 import dev.millrace.engine.keyspace.EvictionPolicy;
+import dev.millrace.engine.memory.MemoryWatch;
+import dev.millrace.engine.memory.SlabAllocator;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -11,15 +14,14 @@ import org.junit.jupiter.api.Test;
  * until the new one is loaded (swapdb), or discards the old dataset first and loads in place.
  */
 class FullSyncConditionsTest {
-  private static final long USED = 1 << 30;
-  private static final long UNKNOWN = -1;
+  private static final long MB = 1 << 20;
 
   private long available = Long.MAX_VALUE;
   private final SecondDatasetRoom room = new SecondDatasetRoom(() -> available);
 
-  private boolean keepsOldDataset(DisklessLoad mode, long keys, long rdbBytes) {
-    return new FullSyncConditions(mode, keys, USED, EvictionPolicy.NOEVICTION, true, null)
-        .loadsAlongside(rdbBytes, -1, room);
+  private boolean keepsOldDataset(DisklessLoad mode, long keys, long datasetBytes) {
+    return new FullSyncConditions(mode, keys, EvictionPolicy.NOEVICTION, true, null)
+        .loadsAlongside(() -> datasetBytes, room);
   }
 
   @Test
@@ -31,25 +33,17 @@ class FullSyncConditionsTest {
   }
 
   @Test
-  void theMemoryThatTheMasterAnnouncesShouldDecideIfTwoDatasetsFit() {
-    FullSyncConditions terms =
-        new FullSyncConditions(DisklessLoad.SWAPDB, 1, USED, EvictionPolicy.NOEVICTION, true, null);
-    available = 1000 + SecondDatasetRoom.RESERVE_BYTES;
-    assertThat(terms.loadsAlongside(UNKNOWN, 1000, room)).isTrue();
-    assertThat(terms.loadsAlongside(UNKNOWN, 1001, room)).isFalse();
+  void theSizeInMemoryShouldDecideIfTwoDatasetsFit() {
+    available = 100 * MB + SecondDatasetRoom.OVERHEAD_BYTES + SecondDatasetRoom.RESERVE_BYTES;
+    assertThat(keepsOldDataset(DisklessLoad.SWAPDB, 1, 100 * MB)).isTrue();
+    assertThat(keepsOldDataset(DisklessLoad.SWAPDB, 1, 100 * MB + 1)).isFalse();
   }
 
   @Test
-  void shouldLoadInPlaceWhenTwoDatasetsDoNotFitInMemory() {
-    long rdbBytes = 100L << 20;
-    available = 3 * rdbBytes + SecondDatasetRoom.RESERVE_BYTES;
-    assertThat(keepsOldDataset(DisklessLoad.SWAPDB, 1, rdbBytes)).isTrue();
-    assertThat(keepsOldDataset(DisklessLoad.SWAPDB, 1, rdbBytes + 1)).isFalse();
-    assertThat(keepsOldDataset(DisklessLoad.SWAPDB, 1, UNKNOWN))
-        .as("as large as ours, then")
-        .isFalse();
-    available = USED + SecondDatasetRoom.RESERVE_BYTES;
-    assertThat(keepsOldDataset(DisklessLoad.SWAPDB, 1, UNKNOWN)).isTrue();
+  void aTinyDatasetOrOneOfUnknownSizeShouldAlwaysBeTriedAlongside() {
+    available = 0;
+    assertThat(keepsOldDataset(DisklessLoad.SWAPDB, 1, MB)).isTrue();
+    assertThat(keepsOldDataset(DisklessLoad.SWAPDB, 1, SecondDatasetRoom.UNKNOWN)).isTrue();
   }
 
   @Test
@@ -62,10 +56,38 @@ class FullSyncConditionsTest {
   }
 
   @Test
-  void shouldAbortTheLoadWhenOnlyReservedMemoryIsLeft() {
-    available = SecondDatasetRoom.RESERVE_BYTES + 1;
-    assertThat(room.hasRoomLeft()).isTrue();
-    available--;
-    assertThat(room.hasRoomLeft()).isFalse();
+  void l5_anEmptyDatasetShouldNeverCauseAFlush() {
+    room.onOutOfMemory();
+    assertThat(keepsOldDataset(DisklessLoad.SWAPDB, 1, 0)).isTrue();
+  }
+
+  @Test
+  void aLoadShouldStopWhenAnotherProgramTakesTheMemory() {
+    available = 1000 * MB;
+    assertThatThrownBy(() ->
+            room.watch(
+                () -> 0,
+                () -> {
+                  available = 50 * MB + SecondDatasetRoom.RESERVE_BYTES;
+                  MemoryWatch.require(50 * MB + 1);
+                  return true;
+                }))
+        .hasMessageContaining("not enough memory for two datasets");
+    available = 1000 * MB;
+    assertThat(keepsOldDataset(DisklessLoad.SWAPDB, 1, 1)).as("the next attempt").isFalse();
+  }
+
+  @Test
+  void tablesThatAreNotTouchedYetShouldCountAgainstALoad() {
+    available = 100 * MB + SecondDatasetRoom.RESERVE_BYTES;
+    try (SlabAllocator memory = new SlabAllocator()) {
+      assertThatThrownBy(() ->
+              room.watch(
+                  memory::usedBytes,
+                  () -> memory.allocateTable(64 * MB) + memory.allocateTable(64 * MB)))
+          .isInstanceOf(MemoryWatch.NoRoomException.class);
+      assertThat(memory.usedBytes()).isBetween(64 * MB, 65 * MB);
+      memory.abandon();
+    }
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.base.BaseDraft;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationHistory.Earlier;
@@ -22,6 +23,7 @@ import dev.millrace.engine.plugin.DatasetContext;
 import dev.millrace.engine.plugin.Plugin;
 import dev.millrace.engine.plugin.Plugins;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -153,25 +155,83 @@ class RollbackTest extends SwitchFixture {
     await().until(() -> log.writtenOffset() == parts.stream.offset());
   }
 
+  private Database withLiveString(long bytes) {
+    Database keys = parts.dataset.keyspace.database(0);
+    try (Region zeros = new Region(bytes)) {
+      long at = zeros.address();
+      keys.setString(at, 1, Memory.hash(at, 1), at, bytes, Database.NO_EXPIRY);
+    }
+    return keys;
+  }
+
+  private Position rejoinAt(long divergenceOffset) {
+    CompletableFuture<Position> rejoined = rejoinAsync(successor(divergenceOffset));
+    finish(rejoined);
+    return rejoined.join();
+  }
+
   @Test
-  void shouldFreeTheOldDatasetFirstWhenMemoryIsShort() throws IOException {
+  void aReplayThatOutgrowsMemoryShouldKeepTheOldDatasetAndBeRepeatedInItsPlace()
+      throws IOException {
+    openLog();
+    replicate("one");
+    // A few bytes of the AOF, and 40 MB of memory.
+    parts.commands.add(Command.named("setrange").arity(4).handledBy(_ -> {}));
+    parts.apply(FollowerParts.bytes("SETRANGE a 20000000 x", "SETRANGE b 20000000 x"));
+    long divergenceOffset = parts.stream.offset();
+    replicate("lost");
+    Database keys = withLiveString(1);
+    availableBytes = SecondDatasetRoom.RESERVE_BYTES + 30 * MB;
+
+    assertThat(rejoinAt(divergenceOffset)).as("to be retried").isNull();
+    assertThat(keys.size()).isEqualTo(1);
+    assertThat(parts.condition.isDiverged()).isFalse();
+    assertThat(loading.isInProgress()).isFalse();
+    assertThat(cutFiles()).isZero();
+
+    CompletableFuture<Position> again = rejoinAsync(successor(divergenceOffset));
+    roundsUntil(() -> keys.size() == 0);
+    assertThat(parts.condition.isDiverged()).isTrue();
+    finish(again);
+    assertThat(again).isCompletedWithValue(new Position(SHARED, divergenceOffset, false));
+    assertThat(parts.condition.isDiverged()).isFalse();
+    assertThat(keys.size()).isEqualTo(2);
+  }
+
+  @Test
+  void aSmallPastDatasetShouldBeLoadedBesideALargeLiveOne() throws IOException {
     openLog();
     replicate("one");
     long divergenceOffset = parts.stream.offset();
     replicate("lost");
-    Database keys = parts.dataset.keyspace.database(0);
-    try (Region name = new Region(Long.BYTES)) {
-      long hash = Memory.hash(name.address(), Long.BYTES);
-      keys.setLong(name.address(), Long.BYTES, hash, 1, Database.NO_EXPIRY);
-    }
-    availableBytes = 0;
+    Database keys = withLiveString(20 * MB);
+    availableBytes = SecondDatasetRoom.RESERVE_BYTES + 10 * MB;
     CompletableFuture<Position> rejoined = rejoinAsync(successor(divergenceOffset));
-    roundsUntil(() -> keys.size() == 0);
-    assertThat(parts.condition.isDiverged()).isTrue();
+    roundsUntil(() -> !replayed.isEmpty());
+    assertThat(keys.size()).isEqualTo(1);
     finish(rejoined);
     assertThat(rejoined).isCompletedWithValue(new Position(SHARED, divergenceOffset, false));
-    assertThat(parts.condition.isDiverged()).isFalse();
-    assertThat(replayed).containsExactly("one");
+  }
+
+  @Test
+  void shouldFreeTheOldDatasetFirstIfTheDatasetOfTheBaseDoesNotFit() throws IOException {
+    SegmentedLog log = openLog();
+    replicate("one");
+    long baseOffset = parts.stream.offset();
+    parts.stream.roll();
+    replicate("two");
+    long divergenceOffset = parts.stream.offset();
+    replicate("lost");
+    await().until(() -> log.writtenOffset() == parts.stream.offset());
+    try (BaseDraft draft = log.drafts().newBase(baseOffset, 0)) {
+      draft.write(ByteBuffer.wrap(rdbOfZeros(20, MB, 20 * MB)));
+      draft.adopt();
+    }
+    Database keys = withLiveString(20 * MB);
+    availableBytes = SecondDatasetRoom.RESERVE_BYTES + 10 * MB;
+    assertThat(rejoinAt(divergenceOffset)).isEqualTo(new Position(SHARED, divergenceOffset, false));
+    assertThat(keys.size()).isEqualTo(20);
+    assertThat(replayed).containsExactly("two");
   }
 
   @Test

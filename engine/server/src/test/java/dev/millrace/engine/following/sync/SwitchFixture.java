@@ -10,13 +10,19 @@ import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.Scripting;
 import dev.millrace.engine.following.FollowerParts;
 import dev.millrace.engine.following.link.MasterLink;
+import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.persistence.AofLifeCycle;
 import dev.millrace.engine.persistence.AofSettings;
 import dev.millrace.engine.persistence.StreamOnDisk;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.pubsub.Messaging;
+import dev.millrace.engine.snapshot.RdbHeader;
+import dev.millrace.engine.snapshot.RdbWriter;
 import dev.millrace.engine.tracking.Tracking;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.channels.Channels;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -32,6 +38,8 @@ import org.junit.jupiter.api.io.TempDir;
  * the test thread acts as the executor, and a second thread acts as the master link.
  */
 abstract class SwitchFixture {
+  static final long MB = 1 << 20;
+
   @TempDir Path directory;
   final FollowerParts parts = new FollowerParts();
   final Loading loading = parts.core.loading();
@@ -109,6 +117,30 @@ abstract class SwitchFixture {
     byte[] sent = FollowerParts.bytes("NOTE " + word);
     parts.apply(sent);
     parts.stream.publish();
+  }
+
+  /** An RDB whose values are zeros, which take about a hundredth of their length in the file. */
+  static byte[] rdbOfZeros(int keys, long valueBytes, long usedMemory) throws IOException {
+    return rdbOfZeros(keys, valueBytes, usedMemory, true);
+  }
+
+  static byte[] rdbOfZeros(int keys, long valueBytes, long usedMemory, boolean compress)
+      throws IOException {
+    ByteArrayOutputStream file = new ByteArrayOutputStream();
+    try (RdbWriter writer = new RdbWriter(Channels.newChannel(file), compress, true);
+        Region name = new Region(Integer.BYTES);
+        Region zeros = new Region(valueBytes)) {
+      writer.header(new RdbHeader("8.8.0", 0, usedMemory, null, true));
+      for (int key = 0; key < keys; key++) {
+        if (key == 0) {
+          writer.database(0);
+        }
+        Memory.putInt(name.address(), key);
+        writer.string(name.address(), Integer.BYTES, zeros.address(), valueBytes);
+      }
+      writer.finish();
+    }
+    return file.toByteArray();
   }
 
   final void round() {
