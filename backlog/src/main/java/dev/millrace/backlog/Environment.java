@@ -77,6 +77,11 @@ public interface Environment {
     return 1L << 30;
   }
 
+  /** The least that a base must save a returning replica, to come first. A simulation lowers it. */
+  default long baseFirstSavingMin() {
+    return 32L << 20;
+  }
+
   /** Whether each thread is a kernel thread, to which futexes, affinity and priority apply. */
   boolean hasKernelThreads();
 

@@ -19,6 +19,14 @@ public record BaseFirstTerms(boolean isForced, long baseBytesMax, long gapBytesM
   public static final String REPLY = "+BASEFIRST";
 
   /**
+   * The option of a replica that has not loaded its dataset yet, and so can use only a base that
+   * comes first. Otherwise the reply to its PSYNC is {@link #DECLINED}, which changes nothing.
+   */
+  public static final String ONLY_OPTION = "base-only";
+
+  public static final String DECLINED = "+NOBASE";
+
+  /**
    * The option, in the handshake and in each ACK, with the offset from which a replica has yet to
    * fetch the stream.
    */

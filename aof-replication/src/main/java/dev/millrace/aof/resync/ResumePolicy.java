@@ -47,10 +47,6 @@ public final class ResumePolicy {
         full.log());
   }
 
-  /** Whether writing and sending a new base is better than sending {@code costBytes}. */
-  static boolean isNewBaseCheaper(long costBytes, long newBaseBytes) {
-    return costBytes > Math.max(ALWAYS_CHEAP_BYTES, NEW_BASES_MAX * newBaseBytes);
-  }
 
   private static @Nullable String refusal(
       BasePart part, @Nullable BaseIdentity held, ResyncSources sources) {
@@ -73,7 +69,7 @@ public final class ResumePolicy {
       return "the " + gapBytes + " bytes after it exceed " + ResyncPolicy.GAP_SETTING;
     }
     long costBytes = part.missingBytes() + gapBytes;
-    if (isNewBaseCheaper(costBytes, sources.snapshotBytes())) {
+    if (costBytes > Math.max(ALWAYS_CHEAP_BYTES, NEW_BASES_MAX * sources.snapshotBytes())) {
       return "the remaining bytes and the stream after it, "
           + costBytes
           + " bytes, cost more than a new base";

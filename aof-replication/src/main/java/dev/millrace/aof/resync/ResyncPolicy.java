@@ -32,8 +32,6 @@ public final class ResyncPolicy {
   /** The setting that enables the AOF. */
   public static final String LOG_SETTING = "appendonly";
 
-  /** A base comes first only if it saves at least this much. */
-  private static final long SAVED_BYTES_MIN = 32L << 20;
 
   private ResyncPolicy() {}
 
@@ -100,13 +98,14 @@ public final class ResyncPolicy {
     long newestCost = hasNewest ? bases.newestBytes() + end - bases.newestOffset() : missed;
     if (bases.nextBytes() != BaseSources.NONE
         && bases.nextBytes() <= terms.baseBytesMax()
-        && ResumePolicy.isNewBaseCheaper(newestCost, bases.nextBytes())
-        && pays(bases.nextBytes(), missed)) {
+        // A new base must be written as well as sent, as ResumePolicy counts it.
+&& newestCost > 2 * Math.max(bases.savingMin(), bases.nextBytes())
+        && pays(bases.nextBytes(), missed, bases)) {
       return baseFirst(
           request, Rule.NEW_BASE_FIRST, "a new base takes about " + bases.nextBytes(), missed);
     }
-    if (hasNewest && (terms.isForced() || pays(newestCost, missed))) {
-      String asked = pays(newestCost, missed) ? "" : "it has repl-skip-replay always, and ";
+    if (hasNewest && (terms.isForced() || pays(newestCost, missed, bases))) {
+      String asked = pays(newestCost, missed, bases) ? "" : "it has repl-skip-replay always, and ";
       String cost =
           "the base at " + bases.newestOffset() + " and the stream after it take " + newestCost;
       return baseFirst(request, Rule.BASE_FIRST, asked + cost, missed);
@@ -114,8 +113,8 @@ public final class ResyncPolicy {
     return plain;
   }
 
-  private static boolean pays(long costBytes, long missedBytes) {
-    return costBytes <= missedBytes / 2 && missedBytes - costBytes >= SAVED_BYTES_MIN;
+  private static boolean pays(long costBytes, long missedBytes, BaseSources bases) {
+    return costBytes <= missedBytes / 2 && missedBytes - costBytes >= bases.savingMin();
   }
 
   private static ResyncDecision baseFirst(

@@ -1,5 +1,7 @@
 package dev.millrace.engine.following;
 
+import dev.millrace.engine.following.link.MasterLink;
+import dev.millrace.engine.following.sync.EarlyBase;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.admin.info.InfoSection;
@@ -375,6 +377,19 @@ room),
   /** Called before the first client is served. A replica then reports a link that is down. */
   public void beforeLoad() {
     role.beforeLoad();
+    partialBase.restore();
+  }
+
+  /** Creates what asks the configured master for its base during the start. */
+  public EarlyBase newEarlyBase() {
+    return new EarlyBase(
+        core,
+        storage,
+        baseFirst,
+        datasets,
+        partialBase,
+        follower ->
+            new MasterLink(role.master(), follower, linkSettings, masterSide.replication().counters()));
   }
 
   /**
@@ -395,7 +410,6 @@ room),
       restoreOrigin(log, offset);
     }
     ageWatch.start(isReplica && log != null);
-    partialBase.restore();
     if (isReplica && log != null && DelayAtStart.isEnabled(core.config())) {
       if (offset < log.writtenOffset()) {
         // Redis starts every AOF file in database 0, so it could load a segment into the wrong

@@ -167,6 +167,7 @@ public final class DatasetLoader {
             List.of(),
             List.of());
     dataset.dispatching.setReplaying(dispatcher);
+int database;
     try (dispatcher;
         LogReplay replay =
             new LogReplay(
@@ -177,15 +178,15 @@ public final class DatasetLoader {
                 dataset.clock,
                 progress::afterEach)) {
       source.replayInto(replay);
-    } finally {
+} finally {
+database = dataset.internal.database();
+dataset.internal.select(0);
+commands.all().forEach(command -> command.statistics().reset());
       dataset.dispatching.setReplaying(null);
       dataset.keyspace.expiryMode(before);
     }
     dataset.keyspace.skipped().logTotals();
 
-    int database = dataset.internal.database();
-    dataset.internal.select(0);
-    commands.all().forEach(command -> command.statistics().reset());
     return database;
   }
 

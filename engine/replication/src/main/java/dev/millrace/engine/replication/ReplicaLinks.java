@@ -375,7 +375,13 @@ public final class ReplicaLinks implements Periodic {
     @Override
     public void baseEnded(ReplicaSender sender, boolean sent) {
       if (sent) {
-        ring.submit(() -> replica.enter(Replica.State.ONLINE));
+        ring.submit(() -> {
+          replica.enter(Replica.State.ONLINE);
+          ResyncAudit.Entry resync = replica.resync();
+          if (resync != null && replica.options().wantsOnlyBase()) {
+            audit.sentDataset(resync);
+          }
+        });
       }
     }
 

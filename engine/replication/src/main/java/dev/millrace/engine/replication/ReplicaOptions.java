@@ -52,7 +52,8 @@ public final class ReplicaOptions {
   private Part wantedPart = Part.ALL;
   private @Nullable BasePart partialBase;
   private @Nullable BaseFirstTerms baseFirst;
-  private boolean acknowledges = true;
+  private boolean wantsOnlyBase;
+private boolean acknowledges = true;
 
   /** The replica's announced client port, or 0. */
   public int listeningPort() {
@@ -167,6 +168,15 @@ public final class ReplicaOptions {
 
   void baseFirst(@Nullable BaseFirstTerms terms) {
     this.baseFirst = terms;
+  }
+
+  /** See {@link BaseFirstTerms#ONLY_OPTION}. */
+  boolean wantsOnlyBase() {
+    return wantsOnlyBase;
+  }
+
+  void wantsOnlyBase(boolean value) {
+    this.wantsOnlyBase = value;
   }
 
   /** The part of the dataset requested by an RDB-only connection. */

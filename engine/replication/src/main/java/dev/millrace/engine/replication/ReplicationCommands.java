@@ -56,7 +56,8 @@ public final class ReplicationCommands implements CommandGroup {
   private static final byte[] SEGMENT_BEFORE = ascii(SegmentProtocol.DESCRIBE);
   private static final byte[] SEGMENT = ascii(SegmentProtocol.SEND);
   private static final byte[] BASE_FIRST = ascii(BaseFirstTerms.OPTION);
-  private static final byte[] GAP = ascii(BaseFirstTerms.GAP_OPTION);
+  private static final byte[] BASE_ONLY = ascii(BaseFirstTerms.ONLY_OPTION);
+private static final byte[] GAP = ascii(BaseFirstTerms.GAP_OPTION);
   private static final byte[] GETACK = ascii("getack");
   private static final byte[] SET_RDB_CLIENT_ID = ascii("set-rdb-client-id");
   private static final byte[] VERSION = ascii("version");
@@ -322,7 +323,9 @@ public final class ReplicationCommands implements CommandGroup {
         replica.options().partialBase(parsePartialBase(call.request().text(i + 1, 128)));
       } else if (call.is(i, BASE_FIRST)) {
         replica.options().baseFirst(BaseFirstTerms.tryParse(call.request().text(i + 1, 128)));
-      } else if (call.is(i, GAP)) {
+      } else if (call.is(i, BASE_ONLY)) {
+replica.options().wantsOnlyBase(call.longArgument(i + 1) != 0);
+} else if (call.is(i, GAP)) {
         replica.gapStart(call.longArgument(i + 1));
       } else if (call.is(i, RDB_CHANNEL)) {
         replica

@@ -163,6 +163,10 @@ final class Resyncs {
         terms == null || !replica.options().wantsWholeDataset()
             ? master.stockReplicas().decide(replica, request, master.nowMillis())
             : ResyncPolicy.decideBaseFirst(request, terms, fullSyncs.basesAfter(psync.start()));
+    if (replica.options().wantsOnlyBase() && !decision.isBaseFirst()) {
+      replica.client().reply().simple(BaseFirstTerms.DECLINED.substring(1));
+      return;
+    }
     // Recognize a returning replica by the replication ID and offset in its PSYNC. This does not
     // work in a dual-channel sync, where those values come from the new snapshot.
     ReplicationId followed = replica.channel() == null ? psync.id() : null;
@@ -218,9 +222,12 @@ final class Resyncs {
   private void sendBaseFirst(Psync psync, ResyncDecision decision) {
     Replica replica = psync.replica();
     BaseFile held = resumptions.resumedAfter(psync.start(), replica, decision, sources());
-    if (held == null) {
+    if (held == null && decision.rule() == ResyncDecision.Rule.BASE_FIRST) {
+      held = fullSyncs.pinNewest();
+    }
+    if (!replica.options().wantsOnlyBase()) {
+      // Such a replica comes back for the stream, and counts then.
       partialOkCount++;
-      held = decision.rule() == ResyncDecision.Rule.BASE_FIRST ? fullSyncs.pinNewest() : null;
     }
     recordDecision(replica, decision);
     replica.returnsFrom(psync.start());

@@ -1,5 +1,6 @@
 package dev.millrace.engine.startup;
 
+import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.following.Following;
 import java.io.IOException;
@@ -31,6 +32,12 @@ final class RoleAtStart {
    */
   void listening() {
     listening.countDown();
+  }
+
+  /** Whether this server is configured as a replica, and may connect to its master. */
+  boolean mayConnect() {
+    ReplicaOf master = following.role().master();
+    return master.isSet() && !master.equals(ReplicaOf.PENDING_ELECTION) && listening.getCount() == 0;
   }
 
   /**

@@ -1,5 +1,7 @@
 package dev.millrace.engine.startup;
 
+import dev.millrace.engine.recovery.LoadedAt;
+import dev.millrace.engine.following.sync.EarlyBase;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.config.Config;
@@ -37,14 +39,28 @@ public final class StartLoading implements LoadProgress {
   private final RedisLogImport redisLogImport;
   private final ForeignDumps dumps;
   private final RoleAtStart role;
-  private final Loading loading;
+  private final EarlyBase earlyBase;
+private final Loading loading;
   private final ReplicaCondition condition;
   private final PausedExpiry pausedExpiry;
   private final Runnable serveOthers;
   private final CompletableFuture<Boolean> done = new CompletableFuture<>();
   private volatile boolean abandoned;
-  private long lastPollNanos;
+  private Race race = Race.OFF;
+private long lastPollNanos;
   private int steps;
+
+  /** Whether the load of the own files races an {@link EarlyBase}. */
+  private enum Race {
+    OFF,
+    AWAITS_PORT,
+    RUNNING
+  }
+
+  /** Aborts the load of the own files because the master's base has arrived. */
+  private static final class OvertakenException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+  }
 
   /** Aborts the load because the server is stopping. */
   private static final class AbandonedException extends RuntimeException {
@@ -72,7 +88,8 @@ public final class StartLoading implements LoadProgress {
     this.redisLogImport = new RedisLogImport(config, dataset.clock, storage);
     this.dumps = storage.dumps();
     this.role = new RoleAtStart(following);
-    this.loading = core.loading();
+    this.earlyBase = following.newEarlyBase();
+this.loading = core.loading();
     this.condition = core.condition();
     this.pausedExpiry = pausedExpiry;
     this.serveOthers = serveOthers;
@@ -85,12 +102,12 @@ public final class StartLoading implements LoadProgress {
       dataset.clock.refresh();
       long datasetOffset = startup.datasetOffset(config, dataset.clock.wallMillis());
       startup.checkRdbFile(config, dumps);
-      int database = startup.load(config, dataset, commands, datasetOffset, this);
+      LoadedAt loaded = load(datasetOffset);
       if (startup.redisLog() != null) {
         redisLogImport.run(startup.redisLog(), dataset.keyspace.skipped().isEmpty(), this::poll);
         role.recovered();
       }
-      role.start(startup.log(), datasetOffset, database);
+      role.start(startup.log(), loaded.offset(), loaded.database());
       loading.end();
       pausedExpiry.refresh();
       done.complete(true);
@@ -99,6 +116,28 @@ public final class StartLoading implements LoadProgress {
     } catch (IOException | InterruptedException | RuntimeException | Error e) {
       done.completeExceptionally(e);
     }
+  }
+
+  private LoadedAt load(long datasetOffset) throws IOException, InterruptedException {
+    race = startup.log() != null && datasetOffset == startup.offset() ? Race.AWAITS_PORT : Race.OFF;
+    try (earlyBase) {
+      try {
+        return loadOwnFiles(datasetOffset);
+      } catch (OvertakenException _) {
+        LoadedAt base = earlyBase.install(this);
+        if (base != null) {
+          return base;
+        }
+      }
+      loading.begin(Loading.Kind.BLOCKING, startup.bytes(config), dataset.clock.getAsLong());
+      return loadOwnFiles(datasetOffset);
+    } finally {
+      race = Race.OFF;
+    }
+  }
+
+  private LoadedAt loadOwnFiles(long offset) throws IOException {
+    return new LoadedAt(offset, startup.load(config, dataset, commands, offset, this));
   }
 
   /**
@@ -167,6 +206,17 @@ public final class StartLoading implements LoadProgress {
     if (now - lastPollNanos >= POLL_INTERVAL_NANOS) {
       serveOthers.run();
       lastPollNanos = environment.nanoTime();
+      raceEarlyBase();
+    }
+  }
+
+  private void raceEarlyBase() {
+    if (race == Race.AWAITS_PORT && role.mayConnect()) {
+      race = Race.RUNNING;
+      earlyBase.begin();
+    } else if (race == Race.RUNNING && earlyBase.hasArrived()) {
+      race = Race.OFF;
+      throw new OvertakenException();
     }
   }
 }

@@ -419,6 +419,88 @@ sleepMillis(5);
     assertThat(outage.replica.log()).contains("Flushing old data");
   }
 
+  /** An outage of a replica whose own files take ten seconds to load. */
+  private static Outage outageOfStoppedReplica() {
+    Outage outage =
+        new Outage(
+            List.of(),
+            before -> {
+              for (int i = 0; i < 10_000; i++) {
+                before.master.client().text("INCR", "earlier");
+              }
+              before.replica.awaitOffset(before.master);
+            });
+    outage.replica.stop();
+    return outage;
+  }
+
+  @Simulated
+  @Test
+  void aRestartedReplicaDoesNotWaitForItsOwnFilesIfTheBaseArrivesSooner() {
+    Outage outage = outageOfStoppedReplica();
+    outage.master.stop();
+    outage.master.restart();
+    outage.replica.restart(outage.master.replicaOf(), "key-load-delay 1000");
+
+    assertThat(outage.replica.client().text("GET", "earlier")).isEqualTo("10000");
+    assertThat(outage.replica.client().text("FCALL_RO", "seven", 0)).isEqualTo("7");
+    outage.assertCatchesUpHavingSkipped(outage.baseAt - outage.leftAt);
+    assertThat(outage.replica.log()).doesNotContainPattern("recovered .* \\d{5} commands");
+    assertThat(outage.master.infoNumber("stats", "sync_partial_ok")).isEqualTo(1);
+    outage.replica.kill();
+    outage.replica.restart(outage.master.replicaOf());
+    outage.assertCatchesUpHavingSkipped(0);
+  }
+
+  @Simulated
+  @Test
+  void ifItsOwnFilesLoadSoonerItServesThemAndResumesTheBase() {
+    Outage outage = outageOfStoppedReplica();
+    outage.replica.routeTo(outage.master).bandwidth(2000);
+    outage.replica.restart(outage.master.replicaOf(), "key-load-delay 200");
+
+    assertThat(outage.replica.client().text("GET", "old")).isEqualTo("1");
+    outage.replica.routeTo(outage.master).bandwidth(1_000_000);
+    outage.assertCatchesUpHavingSkipped(outage.baseAt - outage.leftAt);
+    assertThat(outage.replica.log()).contains("Resuming at byte");
+  }
+
+  @Simulated
+  @Test
+  void l5_anyOtherAnswerDuringTheStartWaitsForTheOwnDataset() {
+    Outage outage = outageOfStoppedReplica();
+    SimulatedServer stranger = SimulatedServer.start();
+    outage.replica.launch(stranger.replicaOf(), "key-load-delay 1000");
+    sleepMillis(5000);
+
+    assertThat(stranger.infoNumber("stats", "sync_full")).isZero();
+    assertThat(stranger.infoNumber("stats", "sync_partial_err")).isZero();
+    eventually(() -> stranger.infoNumber("stats", "sync_full") == 1);
+    assertThat(outage.replica.log()).containsPattern("recovered .* \\d{5} commands");
+  }
+
+  @Simulated
+  @ParameterizedTest
+  @EnumSource(names = {"REPLICA_KILLED", "POWER_CUT", "MASTER_KILLED", "LINK_RESET"})
+  void l5_aFaultDuringSuchAStartEndsWithTheMastersDatasetAndStream(Fault fault) {
+    SplittableRandom random = new SplittableRandom(fault.ordinal());
+    for (long millis = 5; millis < 150; millis += 1 + random.nextLong(30)) {
+      Outage outage =
+          new Outage(List.of(), before -> before.master.client().text("EVAL", "for i = 1, 3000 do redis.call('INCR', 'n') end", 0));
+      outage.replica.stop();
+      outage.replica.launch(outage.master.replicaOf(), "key-load-delay 200");
+      sleepMillis(millis);
+      inflict(fault, outage, random);
+
+      eventually(() -> outage.replica.infoNumber("persistence", "loading") == 0);
+      outage.replica.awaitEqual(outage.master);
+      eventually(() -> state(outage.replica).equals("none"));
+      outage.assertHasTheMastersStream();
+      outage.replica.close();
+      outage.master.close();
+    }
+  }
+
   enum Fault {
     REPLICA_KILLED,
     POWER_CUT,
@@ -477,7 +559,6 @@ sleepMillis(5);
   private static void inflict(Fault fault, Outage outage, SplittableRandom random) {
     SimulatedServer master = outage.master;
     SimulatedServer replica = outage.replica;
-    RespClient operator = replica.client();
     switch (fault) {
       case REPLICA_KILLED, POWER_CUT -> {
         replica.kill();
@@ -500,10 +581,10 @@ sleepMillis(5);
         replica.beginToFollow(master.address());
       }
       case PROMOTION_IN_A_TRANSACTION -> {
-        operator.text("MULTI");
-        operator.text("REPLICAOF", "NO", "ONE");
-        assertThat(operator.text("EXEC")).isEqualTo("[OK]");
-        assertThat(operator.text("SET", "own", 1)).isEqualTo("OK");
+        replica.client().text("MULTI");
+        replica.client().text("REPLICAOF", "NO", "ONE");
+        assertThat(replica.client().text("EXEC")).isEqualTo("[OK]");
+        assertThat(replica.client().text("SET", "own", 1)).isEqualTo("OK");
         replica.beginToFollow(master.address());
       }
       case HUNG_DISK -> forAWhile(replica, device -> device.hangAfter(0));
@@ -512,14 +593,14 @@ sleepMillis(5);
         forAWhile(master, device -> device.fail(anyOperation(random)));
         eventually(() -> master.tryWrite("SET", "again", 1).contains("OK"));
       }
-      case AOF_OFF -> operator.wire("CONFIG", "SET", "appendonly", "no");
-      case REWRITE -> operator.wire("BGREWRITEAOF");
-      case SAVE -> operator.wire("BGSAVE");
+      case AOF_OFF -> replica.client().wire("CONFIG", "SET", "appendonly", "no");
+      case REWRITE -> replica.client().wire("BGREWRITEAOF");
+      case SAVE -> replica.client().wire("BGSAVE");
       case REWRITE_OF_MASTER -> master.client().wire("BGREWRITEAOF");
       case DELAY -> {
-        operator.text("CONFIG", "SET", "repl-apply-delay", 1);
+        replica.client().text("CONFIG", "SET", "repl-apply-delay", 1);
         sleepMillis(500);
-        operator.text("CONFIG", "SET", "repl-apply-delay", 0);
+        replica.client().text("CONFIG", "SET", "repl-apply-delay", 0);
         eventually(() -> !replica.info("replication").containsKey("repl_apply_state"));
       }
     }

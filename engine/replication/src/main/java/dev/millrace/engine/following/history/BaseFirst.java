@@ -41,10 +41,8 @@ public final class BaseFirst implements Periodic {
   /** For how long readers wait for a fetch that makes no progress. */
   private static final long STALL_MILLIS = 60_000;
 
-  /** A connected replica asks for the base once it lags by this much, and by a few bases. */
-  private static final long LAG_BYTES_MIN = 128L << 20;
-
-  private static final int LAG_BASES_MIN = 3;
+  /** A connected replica asks for the base once it lags by so many bases, and least savings. */
+  private static final int LAG_FACTOR = 4;
 
   private final BaseFirstObstacles obstacles;
   private final Storage storage;
@@ -169,7 +167,7 @@ public final class BaseFirst implements Periodic {
     long lagBytes = from.isBaseFirst() ? 0 : obstacles.condition().age().lagBytes();
     // The master has just declined at the present lag.
     askAtLagBytes =
-        isMillrace && !hasFailed ? Math.max(LAG_BYTES_MIN, 2 * lagBytes) : Long.MAX_VALUE;
+        isMillrace && !hasFailed ? Math.max(LAG_FACTOR * storage.store().log().environment().baseFirstSavingMin(), 2 * lagBytes) : Long.MAX_VALUE;
     hasFailed = false;
     expectFetch();
   }
@@ -291,7 +289,7 @@ public final class BaseFirst implements Periodic {
   private void askIfFarBehind(MasterLink open) {
     DataAge age = obstacles.condition().age();
     if (age.lagBytes() >= askAtLagBytes
-        && age.lagBytes() >= LAG_BASES_MIN * storage.store().log().baseBytes()
+        && age.lagBytes() >= LAG_FACTOR * storage.store().log().baseBytes()
         && age.lagMillis() >= CatchUp.CAUGHT_UP_MILLIS
         && state == SkipState.NONE
         && open.isConnected()

@@ -169,7 +169,11 @@ final class LinkSession {
         receiveFullSync(conn, point);
         return true;
       }
-      case "+RDBCHANNELSYNC", "+DUALCHANNELSYNC" -> {
+      case BaseFirstTerms.DECLINED -> {
+link.close();
+return false;
+}
+case "+RDBCHANNELSYNC", "+DUALCHANNELSYNC" -> {
         channel.receive(conn, link.connect(), input, reply, this::receiveFullSync);
         return true;
       }

@@ -44,7 +44,8 @@ public final class Host {
   private int connectionsAtStart;
   private StreamBounds bounds = new StreamBounds(16 << 10, 256L << 20, 4096, 1 << 20);
   private long autoRetentionBytesMin = Environment.SYSTEM.autoRetentionBytesMin();
-  private @Nullable Node node;
+  private long baseFirstSavingMin = Environment.SYSTEM.baseFirstSavingMin();
+private @Nullable Node node;
   private @Nullable SimulatedNetwork network;
   private UnaryOperator<Plugin> plugins = plugin -> plugin;
   private Consumer<Server> beforeStart = _ -> {};
@@ -113,6 +114,15 @@ public final class Host {
 
   long autoRetentionBytesMin() {
     return autoRetentionBytesMin;
+  }
+
+  /** Replaces the 32 MB that a base must save to come first. */
+  public void baseFirstSavingMin(long bytes) {
+    baseFirstSavingMin = bytes;
+  }
+
+  long baseFirstSavingMin() {
+    return baseFirstSavingMin;
   }
 
   /** Adds a listener that is called with each new server before any of its threads runs. */

@@ -200,4 +200,9 @@ final class SimulatedEnvironment implements Environment {
   public long autoRetentionBytesMin() {
     return host.autoRetentionBytesMin();
   }
+
+@Override
+public long baseFirstSavingMin() {
+return host.baseFirstSavingMin();
+}
 }
