@@ -1,6 +1,7 @@
 /**
- * Fetches the master's older segments for replicas that are away, so that they can resume from this
- * server after a failover. {@code HistoryFetch} decides when, and {@code SegmentFetcher} does it.
+ * Fetches the master's older segments: those that this replica has missed before a base that came
+ * first ({@code BaseFirst}), and those that absent replicas need from it after a failover. {@code
+ * HistoryFetch} decides when, and {@code SegmentFetcher} does it.
  */
 @NullMarked
 package dev.millrace.engine.following.history;

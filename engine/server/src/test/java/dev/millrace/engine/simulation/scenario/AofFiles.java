@@ -1,5 +1,8 @@
 package dev.millrace.engine.simulation.scenario;
 
+import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.format.GapName;
+import dev.millrace.aof.format.BaseName;
 import dev.millrace.engine.simulation.disk.SimulatedDisk;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -64,6 +67,23 @@ record AofFiles(SortedMap<String, SimulatedDisk.Length> files) {
   boolean isBeingReplaced() {
     return files.keySet().stream()
         .anyMatch(name -> name.startsWith("restart-") || name.startsWith("rollback-"));
+  }
+
+  /** Whether this is the name of a base that begins after a gap at the end of the segments. */
+  boolean isOpeningGapTo(String name) {
+    long end = writtenOffset();
+    return files.containsKey(new GapName(end).fileName())
+        && BaseName.parse(name).filter(base -> base.offset() > end).isPresent();
+  }
+
+  /** The contents of the uncompressed segments, by offset. */
+  NavigableMap<Long, byte[]> plainSegments(Member member) {
+    NavigableMap<Long, byte[]> found = new TreeMap<>();
+    for (String name : files.keySet()) {
+      SegmentName.parse(name)
+          .ifPresent(segment -> found.put(segment.startOffset(), member.disk.read(Member.AOF_DIRECTORY, name)));
+    }
+    return found;
   }
 
   long writtenOffset() {

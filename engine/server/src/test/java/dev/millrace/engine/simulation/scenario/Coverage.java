@@ -94,8 +94,10 @@ final class Coverage {
     AGE_OF_OLD_DATA,
     REPLACED_DATASET("keys that its full sync replaces"),
     ROLLBACK("which the master never had"),
-    SKIP_TO_BASE("were not executed"),
-    CANCELLED_SKIP("instead of loading the master's base"),
+    BASE_FIRST("were not executed"),
+NEW_BASE_FIRST("(NEW_BASE_FIRST)"),
+CLOSED_GAP("has fetched all that it had missed"),
+INCOMPLETE_GAP("of what it had missed"),
     PROMOTION_IN_A_CHAIN,
     // See TimeoutRules, SlowSync and SlowClients.
     TIMEOUT_OF_A_REPLICA,

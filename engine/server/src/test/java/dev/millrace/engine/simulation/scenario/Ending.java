@@ -1,6 +1,9 @@
 package dev.millrace.engine.simulation.scenario;
 
+import java.util.NavigableMap;
+import java.util.Arrays;
 import static dev.millrace.engine.simulation.scenario.Event.BAD_LINK;
+import static dev.millrace.engine.simulation.scenario.Event.CORRUPTION;
 import static dev.millrace.engine.simulation.scenario.Event.DOWN;
 import static dev.millrace.engine.simulation.scenario.Event.FAILING_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.FILE_REMOVED;
@@ -98,11 +101,36 @@ record Ending(World world, Deployment deployment, Draw draw) {
                   .isPresent());
       replica.require(
           digestOf(replica).equals(digest), "has caught up, and has other data than its master");
+      requireSameStream(master, replica);
     }
     deployment.members().forEach(this::awaitCleanup);
     restart(draw.of(deployment.members()), digest);
     // The world's audit follows, which takes each server off the network.
     deployment.members().forEach(member -> member.events.begin(BAD_LINK));
+  }
+
+  /** Compares the segments that both have, once the replica has fetched what it can (law L1). */
+  private void requireSameStream(Member master, Member replica) {
+    if (deployment.since(0, CORRUPTION, NO_AOF, FAILING_DISK, LOCAL_WRITE)) {
+      return;
+    }
+    await(
+        replica + " has ended its fetch",
+        () -> replica.info().filter(info -> !info.is("repl_skip_state", "fetching")).isPresent());
+    NavigableMap<Long, byte[]> masters = AofFiles.of(master).plainSegments(master);
+    AofFiles.of(replica)
+        .plainSegments(replica)
+        .forEach((start, bytes) ->
+            masters.forEach((otherStart, other) -> {
+              long from = Math.max(start, otherStart);
+              long to = Math.min(start + bytes.length, otherStart + other.length);
+              replica.require(
+                  from >= to
+                      || Arrays.equals(
+                          bytes, (int) (from - start), (int) (to - start),
+                          other, (int) (from - otherStart), (int) (to - otherStart)),
+                  "has other bytes than its master from offset " + from);
+            }));
   }
 
   private static boolean flushLocalWrites(Member master) {

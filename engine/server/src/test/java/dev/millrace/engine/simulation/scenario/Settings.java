@@ -74,8 +74,7 @@ final class Settings {
       List.of(
           "enable-debug-command yes",
           "repl-ping-replica-period 1",
-          // No run is long enough for a base to pay.
-          "repl-skip-replay always",
+          
           "replica-full-sync-buffer-limit 1mb",
           "active-defrag-ignore-bytes 1",
           "active-defrag-threshold-lower 1");
