@@ -47,7 +47,6 @@ public final class ResumePolicy {
         full.log());
   }
 
-
   private static @Nullable String refusal(
       BasePart part, @Nullable BaseIdentity held, ResyncSources sources) {
     BaseIdentity base = part.base();

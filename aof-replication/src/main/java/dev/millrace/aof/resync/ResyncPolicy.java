@@ -32,7 +32,6 @@ public final class ResyncPolicy {
   /** The setting that enables the AOF. */
   public static final String LOG_SETTING = "appendonly";
 
-
   private ResyncPolicy() {}
 
   public static ResyncDecision decide(ResyncRequest request) {
@@ -99,7 +98,7 @@ public final class ResyncPolicy {
     if (bases.nextBytes() != BaseSources.NONE
         && bases.nextBytes() <= terms.baseBytesMax()
         // A new base must be written as well as sent, as ResumePolicy counts it.
-&& newestCost > 2 * Math.max(bases.savingMin(), bases.nextBytes())
+        && newestCost > 2 * Math.max(bases.savingMin(), bases.nextBytes())
         && pays(bases.nextBytes(), missed, bases)) {
       return baseFirst(
           request, Rule.NEW_BASE_FIRST, "a new base takes about " + bases.nextBytes(), missed);

@@ -1,23 +1,24 @@
 package dev.millrace.aof.resync;
 
-import org.junit.jupiter.api.Test;
-import java.util.SplittableRandom;
-import dev.millrace.aof.ledger.RetentionLimit;
-import dev.millrace.backlog.ReplicationId;
-import dev.millrace.backlog.ReplicationHistory;
-import org.junit.jupiter.params.ParameterizedTest;
-import dev.millrace.backlog.OffsetRange;
-import org.junit.jupiter.params.provider.CsvSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.aof.ledger.RetentionLimit;
 import dev.millrace.aof.resync.ResyncDecision.Rule;
+import dev.millrace.backlog.OffsetRange;
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.backlog.ReplicationId;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The row of {@link ResyncPolicy} by which a base comes before the missed stream. */
 class BaseFirstRuleTest {
   private static final long MB = 1 << 20;
   private static final long END = 1000 * MB;
   private static final ReplicationId ID = ReplicationId.random(new SplittableRandom(1));
-  private static final BaseFirstTerms AUTO = new BaseFirstTerms(false, Long.MAX_VALUE, Long.MAX_VALUE);
+  private static final BaseFirstTerms AUTO =
+      new BaseFirstTerms(false, Long.MAX_VALUE, Long.MAX_VALUE);
   private static final BaseSources RECENT_BASE = new BaseSources(END, 10 * MB, 10 * MB, 32 * MB);
 
   private static Rule decide(long start, BaseFirstTerms terms, BaseSources bases) {
@@ -31,7 +32,9 @@ class BaseFirstRuleTest {
             RetentionLimit.SIZE,
             bases.newestBytes(),
             0);
-    return ResyncPolicy.decideBaseFirst(new ResyncRequest("r", ID, start, true, sources), terms, bases).rule();
+    return ResyncPolicy.decideBaseFirst(
+            new ResyncRequest("r", ID, start, true, sources), terms, bases)
+        .rule();
   }
 
   @ParameterizedTest
@@ -55,9 +58,11 @@ class BaseFirstRuleTest {
           600 | 700 | 40  | -1  | true  | IN_LOG
           600 | 700 | 40  | 301 | true  | IN_LOG
           """)
-  void sizesAloneDecide(long missed, long after, long base, long next, boolean isForced, Rule rule) {
+  void sizesAloneDecide(
+      long missed, long after, long base, long next, boolean isForced, Rule rule) {
     BaseSources bases =
-        new BaseSources(END - after * MB, base * MB, next < 0 ? BaseSources.NONE : next * MB, 32 * MB);
+        new BaseSources(
+            END - after * MB, base * MB, next < 0 ? BaseSources.NONE : next * MB, 32 * MB);
     BaseFirstTerms terms = new BaseFirstTerms(isForced, Long.MAX_VALUE, Long.MAX_VALUE);
 
     assertThat(decide(END - missed * MB, terms, bases)).isEqualTo(rule);
@@ -71,8 +76,10 @@ class BaseFirstRuleTest {
 
   @Test
   void aReplicaWithoutRoomForTheBaseOrForItsReadersGetsThePlainStream() {
-    assertThat(decide(END / 2, new BaseFirstTerms(true, 9 * MB, END), RECENT_BASE)).isEqualTo(Rule.IN_LOG);
-    assertThat(decide(END / 2, new BaseFirstTerms(true, END, END / 4), RECENT_BASE)).isEqualTo(Rule.IN_LOG);
+    assertThat(decide(END / 2, new BaseFirstTerms(true, 9 * MB, END), RECENT_BASE))
+        .isEqualTo(Rule.IN_LOG);
+    assertThat(decide(END / 2, new BaseFirstTerms(true, END, END / 4), RECENT_BASE))
+        .isEqualTo(Rule.IN_LOG);
   }
 
   @Test

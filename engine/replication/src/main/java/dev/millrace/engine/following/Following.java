@@ -1,7 +1,5 @@
 package dev.millrace.engine.following;
 
-import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.following.sync.EarlyBase;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.admin.info.InfoSection;
@@ -25,6 +23,7 @@ import dev.millrace.engine.following.history.BaseFirstObstacles;
 import dev.millrace.engine.following.history.HistoryFetch;
 import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.following.link.MasterCheck;
+import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.MasterLinkSettings;
 import dev.millrace.engine.following.queue.CatchUpPace;
 import dev.millrace.engine.following.queue.MasterStreamQueue;
@@ -34,6 +33,7 @@ import dev.millrace.engine.following.state.ConditionFile;
 import dev.millrace.engine.following.stream.FailedCommands;
 import dev.millrace.engine.following.stream.MasterStream;
 import dev.millrace.engine.following.sync.DatasetSwitch;
+import dev.millrace.engine.following.sync.EarlyBase;
 import dev.millrace.engine.following.sync.FormerDataset;
 import dev.millrace.engine.following.sync.FullSyncStarter;
 import dev.millrace.engine.following.sync.KeyspaceSwap;
@@ -110,8 +110,9 @@ public final class Following implements AutoCloseable {
   private final ReplicaPosition position;
   private final KeyspaceSwap datasets;
   private final BaseFirst baseFirst;
-  private final SecondDatasetRoom room = new SecondDatasetRoom(SystemMemory.CURRENT::availableBytes);
-private final SelfRepair repair;
+  private final SecondDatasetRoom room =
+      new SecondDatasetRoom(SystemMemory.CURRENT::availableBytes);
+  private final SelfRepair repair;
   private final MasterStreamQueue queue;
   private final RollbackProgress rollbackProgress;
   private final StreamOwnership ownership;
@@ -349,8 +350,8 @@ private final SelfRepair repair;
             datasetSwitch,
             lostMaster,
             partialBase,
-baseFirst,
-room),
+            baseFirst,
+            room),
         new Rejoin(executor, replication::history, rollback),
         new MasterVetting(
             ageWatch,
@@ -389,7 +390,8 @@ room),
         datasets,
         partialBase,
         follower ->
-            new MasterLink(role.master(), follower, linkSettings, masterSide.replication().counters()));
+            new MasterLink(
+                role.master(), follower, linkSettings, masterSide.replication().counters()));
   }
 
   /**

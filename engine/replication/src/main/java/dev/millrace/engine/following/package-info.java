@@ -13,8 +13,9 @@
  *       appends it unchanged to our stream; a transaction is appended after its EXEC. Our AOF
  *       therefore holds the master's bytes at the master's offsets (law L1). During a catch-up, the
  *       batches wait for the disk ({@code CatchUpPace}).
- *   <li>After +BASEFIRST, a replica that is far behind loads its master's base as in a full sync, but
- *       keeps its AOF, and then fetches what it missed ({@code BaseFirst}, {@code HistoryFetch}).
+ *   <li>After +BASEFIRST, a replica that is far behind loads its master's base as in a full sync,
+ *       but keeps its AOF, and then fetches what it missed ({@code BaseFirst}, {@code
+ *       HistoryFetch}).
  *   <li>After +FULLRESYNC, the link thread loads the RDB alongside the live dataset ({@code
  *       FullSync}, {@code IncomingDataset}). It also stores the RDB as the next base snapshot
  *       ({@code OneShotBaseStore}). Once the RDB is complete, {@code DatasetSwitch} atomically

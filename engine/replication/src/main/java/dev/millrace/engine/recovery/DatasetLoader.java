@@ -167,7 +167,7 @@ public final class DatasetLoader {
             List.of(),
             List.of());
     dataset.dispatching.setReplaying(dispatcher);
-int database;
+    int database;
     try (dispatcher;
         LogReplay replay =
             new LogReplay(
@@ -178,10 +178,10 @@ int database;
                 dataset.clock,
                 progress::afterEach)) {
       source.replayInto(replay);
-} finally {
-database = dataset.internal.database();
-dataset.internal.select(0);
-commands.all().forEach(command -> command.statistics().reset());
+    } finally {
+      database = dataset.internal.database();
+      dataset.internal.select(0);
+      commands.all().forEach(command -> command.statistics().reset());
       dataset.dispatching.setReplaying(null);
       dataset.keyspace.expiryMode(before);
     }

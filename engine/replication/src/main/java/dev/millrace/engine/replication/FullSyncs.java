@@ -361,7 +361,7 @@ public final class FullSyncs implements Slice {
         newest == null ? BaseSources.NONE : newest.offset(),
         newest == null ? 0 : newest.bytes(),
         mayWrite ? bases.likelyBytes(log.require()) : BaseSources.NONE,
-log.environment().baseFirstSavingMin());
+        log.environment().baseFirstSavingMin());
   }
 
   /** The newest base, which the caller must close; null if it cannot be sent. */

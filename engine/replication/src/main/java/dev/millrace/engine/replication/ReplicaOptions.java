@@ -53,7 +53,7 @@ public final class ReplicaOptions {
   private @Nullable BasePart partialBase;
   private @Nullable BaseFirstTerms baseFirst;
   private boolean wantsOnlyBase;
-private boolean acknowledges = true;
+  private boolean acknowledges = true;
 
   /** The replica's announced client port, or 0. */
   public int listeningPort() {

@@ -57,7 +57,7 @@ public final class ReplicationCommands implements CommandGroup {
   private static final byte[] SEGMENT = ascii(SegmentProtocol.SEND);
   private static final byte[] BASE_FIRST = ascii(BaseFirstTerms.OPTION);
   private static final byte[] BASE_ONLY = ascii(BaseFirstTerms.ONLY_OPTION);
-private static final byte[] GAP = ascii(BaseFirstTerms.GAP_OPTION);
+  private static final byte[] GAP = ascii(BaseFirstTerms.GAP_OPTION);
   private static final byte[] GETACK = ascii("getack");
   private static final byte[] SET_RDB_CLIENT_ID = ascii("set-rdb-client-id");
   private static final byte[] VERSION = ascii("version");
@@ -324,8 +324,8 @@ private static final byte[] GAP = ascii(BaseFirstTerms.GAP_OPTION);
       } else if (call.is(i, BASE_FIRST)) {
         replica.options().baseFirst(BaseFirstTerms.tryParse(call.request().text(i + 1, 128)));
       } else if (call.is(i, BASE_ONLY)) {
-replica.options().wantsOnlyBase(call.longArgument(i + 1) != 0);
-} else if (call.is(i, GAP)) {
+        replica.options().wantsOnlyBase(call.longArgument(i + 1) != 0);
+      } else if (call.is(i, GAP)) {
         replica.gapStart(call.longArgument(i + 1));
       } else if (call.is(i, RDB_CHANNEL)) {
         replica

@@ -1,7 +1,7 @@
 package dev.millrace.engine.startup;
 
-import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.following.Following;
 import java.io.IOException;
 import java.util.concurrent.CountDownLatch;
@@ -37,7 +37,9 @@ final class RoleAtStart {
   /** Whether this server is configured as a replica, and may connect to its master. */
   boolean mayConnect() {
     ReplicaOf master = following.role().master();
-    return master.isSet() && !master.equals(ReplicaOf.PENDING_ELECTION) && listening.getCount() == 0;
+    return master.isSet()
+        && !master.equals(ReplicaOf.PENDING_ELECTION)
+        && listening.getCount() == 0;
   }
 
   /**

@@ -1,7 +1,5 @@
 package dev.millrace.engine.startup;
 
-import dev.millrace.engine.recovery.LoadedAt;
-import dev.millrace.engine.following.sync.EarlyBase;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.config.Config;
@@ -12,9 +10,11 @@ import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.PausedExpiry;
 import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.following.Following;
+import dev.millrace.engine.following.sync.EarlyBase;
 import dev.millrace.engine.persistence.ForeignDumps;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.recovery.LoadProgress;
+import dev.millrace.engine.recovery.LoadedAt;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -40,14 +40,14 @@ public final class StartLoading implements LoadProgress {
   private final ForeignDumps dumps;
   private final RoleAtStart role;
   private final EarlyBase earlyBase;
-private final Loading loading;
+  private final Loading loading;
   private final ReplicaCondition condition;
   private final PausedExpiry pausedExpiry;
   private final Runnable serveOthers;
   private final CompletableFuture<Boolean> done = new CompletableFuture<>();
   private volatile boolean abandoned;
   private Race race = Race.OFF;
-private long lastPollNanos;
+  private long lastPollNanos;
   private int steps;
 
   /** Whether the load of the own files races an {@link EarlyBase}. */
@@ -89,7 +89,7 @@ private long lastPollNanos;
     this.dumps = storage.dumps();
     this.role = new RoleAtStart(following);
     this.earlyBase = following.newEarlyBase();
-this.loading = core.loading();
+    this.loading = core.loading();
     this.condition = core.condition();
     this.pausedExpiry = pausedExpiry;
     this.serveOthers = serveOthers;

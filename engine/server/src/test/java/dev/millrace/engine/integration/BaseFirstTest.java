@@ -62,8 +62,8 @@ class BaseFirstTest {
         master.client().text("SELECT", i % 3);
         master.client().text("INCR", "counter");
         master.client().text("SET", "key:" + i % 50, "v".repeat(1000) + i);
-sleepMillis(5);
-}
+        sleepMillis(5);
+      }
       baseAt = master.offset();
       master.client().text("BGREWRITEAOF");
       eventually(() -> master.log().contains("wrote an AOF base at offset " + baseAt));
@@ -486,7 +486,13 @@ sleepMillis(5);
     SplittableRandom random = new SplittableRandom(fault.ordinal());
     for (long millis = 5; millis < 150; millis += 1 + random.nextLong(30)) {
       Outage outage =
-          new Outage(List.of(), before -> before.master.client().text("EVAL", "for i = 1, 3000 do redis.call('INCR', 'n') end", 0));
+          new Outage(
+              List.of(),
+              before ->
+                  before
+                      .master
+                      .client()
+                      .text("EVAL", "for i = 1, 3000 do redis.call('INCR', 'n') end", 0));
       outage.replica.stop();
       outage.replica.launch(outage.master.replicaOf(), "key-load-delay 200");
       sleepMillis(millis);
@@ -520,7 +526,12 @@ sleepMillis(5);
 
     /** The others may end in a new AOF, or in a full sync if they interrupt the swap itself. */
     boolean keepsHistory() {
-      return !EnumSet.of(OTHER_MASTER, PROMOTION_IN_A_TRANSACTION, FAILING_DISK, FAILING_DISK_OF_MASTER, AOF_OFF)
+      return !EnumSet.of(
+              OTHER_MASTER,
+              PROMOTION_IN_A_TRANSACTION,
+              FAILING_DISK,
+              FAILING_DISK_OF_MASTER,
+              AOF_OFF)
           .contains(this);
     }
   }

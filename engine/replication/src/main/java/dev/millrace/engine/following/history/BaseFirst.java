@@ -167,7 +167,10 @@ public final class BaseFirst implements Periodic {
     long lagBytes = from.isBaseFirst() ? 0 : obstacles.condition().age().lagBytes();
     // The master has just declined at the present lag.
     askAtLagBytes =
-        isMillrace && !hasFailed ? Math.max(LAG_FACTOR * storage.store().log().environment().baseFirstSavingMin(), 2 * lagBytes) : Long.MAX_VALUE;
+        isMillrace && !hasFailed
+            ? Math.max(
+                LAG_FACTOR * storage.store().log().environment().baseFirstSavingMin(), 2 * lagBytes)
+            : Long.MAX_VALUE;
     hasFailed = false;
     expectFetch();
   }

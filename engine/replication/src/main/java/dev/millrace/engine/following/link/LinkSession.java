@@ -170,10 +170,10 @@ final class LinkSession {
         return true;
       }
       case BaseFirstTerms.DECLINED -> {
-link.close();
-return false;
-}
-case "+RDBCHANNELSYNC", "+DUALCHANNELSYNC" -> {
+        link.close();
+        return false;
+      }
+      case "+RDBCHANNELSYNC", "+DUALCHANNELSYNC" -> {
         channel.receive(conn, link.connect(), input, reply, this::receiveFullSync);
         return true;
       }

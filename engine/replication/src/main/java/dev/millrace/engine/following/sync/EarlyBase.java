@@ -1,30 +1,31 @@
 package dev.millrace.engine.following.sync;
 
-import java.util.concurrent.TimeUnit;
-import dev.millrace.engine.persistence.Storage;
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.backlog.ReplicationHistory;
-import java.nio.channels.ReadableByteChannel;
-import dev.millrace.engine.recovery.RdbAux;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
-import dev.millrace.engine.following.link.MasterLink;
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import dev.millrace.engine.core.Loading;
-import dev.millrace.engine.recovery.LoadedAt;
-import dev.millrace.engine.recovery.LoadProgress;
-import java.util.List;
-import java.io.IOException;
-import java.util.function.Function;
 import dev.millrace.aof.files.FileErrors;
-import dev.millrace.engine.keyspace.EvictionPolicy;
-import dev.millrace.backlog.Environment;
-import dev.millrace.engine.core.Core;
 import dev.millrace.aof.resync.BaseFirstTerms;
-import dev.millrace.engine.following.history.BaseFirstObstacles;
+import dev.millrace.backlog.Environment;
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.engine.core.Core;
+import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.following.history.BaseFirst;
+import dev.millrace.engine.following.history.BaseFirstObstacles;
+import dev.millrace.engine.following.link.MasterLink;
+import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.persistence.AofLifeCycle;
+import dev.millrace.engine.persistence.Storage;
+import dev.millrace.engine.recovery.LoadProgress;
+import dev.millrace.engine.recovery.LoadedAt;
+import dev.millrace.engine.recovery.RdbAux;
+import java.io.IOException;
+import java.nio.channels.ReadableByteChannel;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /**
  * Asks the master for its base while a restarted replica loads its own files. If the base comes
  * first and is complete sooner, the start loads that instead. Otherwise the master link resumes the
@@ -35,8 +36,6 @@ import dev.millrace.engine.persistence.AofLifeCycle;
 public final class EarlyBase implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EarlyBase.class);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-
-  
 
   private final Environment environment;
   private final Core core;
@@ -115,7 +114,8 @@ public final class EarlyBase implements AutoCloseable {
       baseFirst.loaded(base.offset());
       return new LoadedAt(base.offset(), database);
     } catch (IOException e) {
-      LOG.warn("Loading this replica's own files instead of the master's base: {}", FileErrors.of(e));
+      LOG.warn(
+          "Loading this replica's own files instead of the master's base: {}", FileErrors.of(e));
       base.store().reject();
       baseFirst.failed();
       return null;
@@ -143,7 +143,9 @@ public final class EarlyBase implements AutoCloseable {
     base.store().fsync();
   }
 
-  /** Takes the steps of a {@link DatasetSwitch} in one go, because nothing else uses the AOF yet. */
+  /**
+   * Takes the steps of a {@link DatasetSwitch} in one go, because nothing else uses the AOF yet.
+   */
   private void continueAof(EarlyDownload.Arrived base, ReplicationHistory history, int database)
       throws IOException, InterruptedException {
     SegmentedLog log = storage.store().log().require();

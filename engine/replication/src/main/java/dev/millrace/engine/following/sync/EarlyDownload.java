@@ -1,22 +1,23 @@
 package dev.millrace.engine.following.sync;
 
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.backlog.ReplicationId;
-import java.nio.channels.ReadableByteChannel;
-import org.jspecify.annotations.Nullable;
-import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.following.link.MasterHistory;
-import dev.millrace.engine.following.link.MasterConnection;
-import java.util.List;
-import java.io.IOException;
-import java.util.function.Function;
-import java.util.concurrent.CountDownLatch;
-import dev.millrace.aof.resync.BaseTrailer;
-import dev.millrace.engine.following.link.BaseResumer;
-import dev.millrace.aof.resync.BasePart;
-import dev.millrace.aof.resync.BaseMismatchException;
 import dev.millrace.aof.resync.BaseFirstTerms;
+import dev.millrace.aof.resync.BaseMismatchException;
+import dev.millrace.aof.resync.BasePart;
+import dev.millrace.aof.resync.BaseTrailer;
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.following.link.BaseResumer;
+import dev.millrace.engine.following.link.MasterConnection;
+import dev.millrace.engine.following.link.MasterHistory;
+import dev.millrace.engine.following.link.MasterLink;
+import java.io.IOException;
+import java.nio.channels.ReadableByteChannel;
 import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Receives an {@link EarlyBase} into its file, on a link of its own that touches no server state.
  *
@@ -112,7 +113,8 @@ final class EarlyDownload implements MasterLink.Follower, BaseResumer, AutoClose
   public MasterLink.Copy beginFullSync(
       MasterLink link, ReplicationId id, BasePart start, BaseTrailer trailer)
       throws IOException, InterruptedException {
-    FullSyncStore store = link.isBaseFirst() ? partialBase.acquire(link, start, trailer, log) : null;
+    FullSyncStore store =
+        link.isBaseFirst() ? partialBase.acquire(link, start, trailer, log) : null;
     if (store == null) {
       throw giveUp();
     }

@@ -28,8 +28,8 @@ public final class FullSyncStarter {
   private final DatasetSwitch datasetSwitch;
   private final LostMaster lostMaster;
   private final PartialBaseKeeper partialBase;
-private final BaseFirst baseFirst;
-private final SecondDatasetRoom room;
+  private final BaseFirst baseFirst;
+  private final SecondDatasetRoom room;
 
   /**
    * Creates the starter.
@@ -45,9 +45,9 @@ private final SecondDatasetRoom room;
       DatasetSwitch datasetSwitch,
       LostMaster lostMaster,
       PartialBaseKeeper partialBase,
-BaseFirst baseFirst,
-SecondDatasetRoom room) {
-this.baseFirst = baseFirst;
+      BaseFirst baseFirst,
+      SecondDatasetRoom room) {
+    this.baseFirst = baseFirst;
     this.config = config;
     this.executor = executor;
     this.liveDataset = liveDataset;

@@ -62,7 +62,7 @@ final class Nodes {
     lines.addAll(deployment.directives());
     Service node = new Service(world, "n" + (present.size() + 1), Mode.STANDALONE, lines);
     node.host.autoRetentionBytesMin(AUTO_RETENTION_BYTES);
-node.host.baseFirstSavingMin(AUTO_RETENTION_BYTES / 32);
+    node.host.baseFirstSavingMin(AUTO_RETENTION_BYTES / 32);
     directives.put(node, lines);
     present.add(node);
   }

@@ -45,7 +45,7 @@ public final class Host {
   private StreamBounds bounds = new StreamBounds(16 << 10, 256L << 20, 4096, 1 << 20);
   private long autoRetentionBytesMin = Environment.SYSTEM.autoRetentionBytesMin();
   private long baseFirstSavingMin = Environment.SYSTEM.baseFirstSavingMin();
-private @Nullable Node node;
+  private @Nullable Node node;
   private @Nullable SimulatedNetwork network;
   private UnaryOperator<Plugin> plugins = plugin -> plugin;
   private Consumer<Server> beforeStart = _ -> {};

@@ -201,8 +201,8 @@ final class SimulatedEnvironment implements Environment {
     return host.autoRetentionBytesMin();
   }
 
-@Override
-public long baseFirstSavingMin() {
-return host.baseFirstSavingMin();
-}
+  @Override
+  public long baseFirstSavingMin() {
+    return host.baseFirstSavingMin();
+  }
 }

@@ -1,8 +1,8 @@
 package dev.millrace.engine.simulation.scenario;
 
-import dev.millrace.aof.format.SegmentName;
-import dev.millrace.aof.format.GapName;
 import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.GapName;
+import dev.millrace.aof.format.SegmentName;
 import dev.millrace.engine.simulation.disk.SimulatedDisk;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -81,7 +81,8 @@ record AofFiles(SortedMap<String, SimulatedDisk.Length> files) {
     NavigableMap<Long, byte[]> found = new TreeMap<>();
     for (String name : files.keySet()) {
       SegmentName.parse(name)
-          .ifPresent(segment -> found.put(segment.startOffset(), member.disk.read(Member.AOF_DIRECTORY, name)));
+          .ifPresent(segment ->
+              found.put(segment.startOffset(), member.disk.read(Member.AOF_DIRECTORY, name)));
     }
     return found;
   }

@@ -16,7 +16,8 @@ import java.util.regex.Pattern;
 final class AofIdentity {
   private static final Pattern MARKER = Pattern.compile("(restart|rollback)-\\d+-(?<id>\\w{40})");
   private static final Pattern REPLACED =
-      Pattern.compile("started a new AOF|sync: Finished with success|were not executed|which the master never had");
+      Pattern.compile(
+          "started a new AOF|sync: Finished with success|were not executed|which the master never had");
 
   private final Member member;
   private String id = "";

@@ -95,9 +95,9 @@ final class Coverage {
     REPLACED_DATASET("keys that its full sync replaces"),
     ROLLBACK("which the master never had"),
     BASE_FIRST("were not executed"),
-NEW_BASE_FIRST("(NEW_BASE_FIRST)"),
-CLOSED_GAP("has fetched all that it had missed"),
-INCOMPLETE_GAP("of what it had missed"),
+    NEW_BASE_FIRST("(NEW_BASE_FIRST)"),
+    CLOSED_GAP("has fetched all that it had missed"),
+    INCOMPLETE_GAP("of what it had missed"),
     PROMOTION_IN_A_CHAIN,
     // See TimeoutRules, SlowSync and SlowClients.
     TIMEOUT_OF_A_REPLICA,

@@ -1,7 +1,5 @@
 package dev.millrace.engine.simulation.scenario;
 
-import java.util.NavigableMap;
-import java.util.Arrays;
 import static dev.millrace.engine.simulation.scenario.Event.BAD_LINK;
 import static dev.millrace.engine.simulation.scenario.Event.CORRUPTION;
 import static dev.millrace.engine.simulation.scenario.Event.DOWN;
@@ -18,7 +16,9 @@ import dev.millrace.engine.simulation.machine.World;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
@@ -127,8 +127,12 @@ record Ending(World world, Deployment deployment, Draw draw) {
               replica.require(
                   from >= to
                       || Arrays.equals(
-                          bytes, (int) (from - start), (int) (to - start),
-                          other, (int) (from - otherStart), (int) (to - otherStart)),
+                          bytes,
+                          (int) (from - start),
+                          (int) (to - start),
+                          other,
+                          (int) (from - otherStart),
+                          (int) (to - otherStart)),
                   "has other bytes than its master from offset " + from);
             }));
   }

@@ -50,7 +50,7 @@ final class Member {
   private static final long DISK_BYTES = 8L << 30;
 
   private static final long BASE_FIRST_SAVING_BYTES = 2 << 10;
-private static final Duration POLL = Duration.ofMillis(50);
+  private static final Duration POLL = Duration.ofMillis(50);
 
   /**
    * How long the server may take to rewrite its ledger (the AOF's metadata) after a fault. The
@@ -106,7 +106,7 @@ private static final Duration POLL = Duration.ofMillis(50);
             draw.oneIn(4) ? 64 : 4096,
             draw.oneIn(4) ? 1 << 20 : draw.logUniform(2 << 10, 16 << 10)));
     host.baseFirstSavingMin(BASE_FIRST_SAVING_BYTES);
-events = new Events(world);
+    events = new Events(world);
     disk =
         new SimulatedDisk(
             new Device(draw.random().split(), this::sleepNanos),
@@ -187,7 +187,7 @@ events = new Events(world);
 
   private void start() {
     List<String> lines = settings.lines();
-lines.add("repl-skip-replay " + (world.seed() % 3 == 0 ? "always" : "auto"));
+    lines.add("repl-skip-replay " + (world.seed() % 3 == 0 ? "always" : "auto"));
     if (isIsolated) {
       lines.add("replicaof " + address() + " 1");
     } else if (masterAddress != null) {

@@ -74,7 +74,6 @@ final class Settings {
       List.of(
           "enable-debug-command yes",
           "repl-ping-replica-period 1",
-          
           "replica-full-sync-buffer-limit 1mb",
           "active-defrag-ignore-bytes 1",
           "active-defrag-threshold-lower 1");

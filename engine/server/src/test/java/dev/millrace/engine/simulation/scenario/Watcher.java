@@ -286,9 +286,7 @@ final class Watcher {
         member.require(
             member.events.since(member.startedNanos(), FULL_SYNC, ROLE_CHANGE)
                 || member.hasLogged("rolling back")
-                || (member.hasLogged("The AOF cannot supply the writes that were skipped")
-                    && member.events.since(
-                        member.startedNanos(), FILE_REMOVED, CORRUPTION, FAILING_DISK, TIGHT_DISK)),
+                || member.hasLogged("comes first"),
             "distrusts its dataset without a full sync, a rollback or a promotion");
       }
       String id = position.history().id().hex();
