@@ -1,5 +1,8 @@
 package dev.millrace.engine.following;
 
+import dev.millrace.engine.replication.Replicas;
+import dev.millrace.engine.following.history.BaseFirstObstacles;
+import dev.millrace.engine.following.history.BaseFirst;
 import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.StreamBounds;
@@ -242,5 +245,15 @@ public final class FollowerParts implements AutoCloseable {
     master.close();
     store.close();
     core.close();
+  }
+
+public BaseFirst newBaseFirst() {
+    return new BaseFirst(
+        new BaseFirstObstacles(config, storage, dataset.keyspace, condition, clients),
+        link,
+        new Replicas(),
+        _ -> true,
+        () -> {},
+        () -> nowMillis);
   }
 }

@@ -483,7 +483,7 @@ class BaseFirstTest {
   @ParameterizedTest
   @EnumSource(names = {"REPLICA_KILLED", "POWER_CUT", "MASTER_KILLED", "LINK_RESET"})
   void l5_aFaultDuringSuchAStartEndsWithTheMastersDatasetAndStream(Fault fault) {
-    SplittableRandom random = new SplittableRandom(fault.ordinal());
+    SplittableRandom random = new SplittableRandom(fault.name().hashCode());
     for (long millis = 5; millis < 150; millis += 1 + random.nextLong(30)) {
       Outage outage =
           new Outage(

@@ -50,8 +50,8 @@ class FullSyncMemoryTest extends SwitchFixture {
                 parts.store.log(),
                 () -> directory,
                 new BackgroundThread(parts.core.jobs(), executor::submit)),
-            null,
-            new SecondDatasetRoom(() -> available));
+            parts.newBaseFirst(),
+new SecondDatasetRoom(() -> available));
     try (Region name = new Region(1)) {
       keys.setLong(name.address(), 1, Memory.hash(name.address(), 1), 1, Database.NO_EXPIRY);
     }

@@ -47,8 +47,8 @@ class FullSyncTest extends SwitchFixture {
                 parts.store.log(),
                 () -> directory,
                 new BackgroundThread(parts.core.jobs(), executor::submit)),
-            null,
-            new SecondDatasetRoom(() -> Long.MAX_VALUE));
+            parts.newBaseFirst(),
+new SecondDatasetRoom(() -> Long.MAX_VALUE));
   }
 
   /** Receives an empty RDB on a separate thread, as the master link does. */
