@@ -52,6 +52,7 @@ record FieldMetrics(InfoReply info) implements Metrics.Source {
           "log_fetch_state",
           "master_failover_state",
           "repl_apply_state",
+          "repl_skip_state",
           "voter_state");
 
   private static final List<String> IDENTITY =

@@ -31,6 +31,8 @@ record PageState(
           + " log_plain_bytes log_stored_bytes log_oldest_restorable_time"
           + " log_first_byte_age_seconds log_retention_seconds"
           + " log_covers_replicas log_fetch_bytes log_fetch_state"
+          + " repl_skip_state repl_skip_left_bytes repl_skip_left_seconds repl_skip_reason"
+          + " master_sync_read_bytes"
           + " master_data_age_ms master_data_stale master_catch_up_seconds"
           + " consensus_state consensus_epoch consensus_members consensus_nodes"
           + " consensus_tolerated_node_failures consensus_tolerated_voter_failures"

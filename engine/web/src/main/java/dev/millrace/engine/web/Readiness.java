@@ -67,11 +67,7 @@ final class Readiness {
           // Do not test GET in consensus mode, where even a healthy follower refuses reads.
           case MEMBERSHIP -> info.has(IN_SYNC) ? List.of("ping") : List.of("get", "ping");
         };
-    return info.fields().entrySet().stream()
-        .map(field -> field.getKey() + ":" + field.getValue())
-        .filter(UNREADY_FIELDS::containsKey)
-        .findFirst()
-        .map(field -> UNREADY_FIELDS.get(field) + " (" + field + ").")
+    return checkFields(info)
         .or(() -> missingAof(info))
         .or(() -> clusterFault(cluster))
         .or(() -> probes.stream().map(commands::refusal).filter(Objects::nonNull).findFirst())
@@ -79,6 +75,18 @@ final class Readiness {
         .or(() -> checkClusterReplica(cluster))
         .or(() -> purpose == Purpose.MEMBERSHIP ? checkMember(info) : Optional.empty())
         .or(() -> delay(purpose, info));
+  }
+
+  static Optional<String> checkFields(InfoReply info) {
+    // This phase of a partial resync also has master_sync_in_progress:1.
+    if (info.text("repl_skip_state").equals("loading")) {
+      return Optional.of("This replica is loading its master's base (repl_skip_state:loading).");
+    }
+    return info.fields().entrySet().stream()
+        .map(field -> field.getKey() + ":" + field.getValue())
+        .filter(UNREADY_FIELDS::containsKey)
+        .findFirst()
+        .map(field -> UNREADY_FIELDS.get(field) + " (" + field + ").");
   }
 
   /** A failed rewrite matters here only if it was to be the AOF's first. */

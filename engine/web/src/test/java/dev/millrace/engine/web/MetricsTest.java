@@ -61,6 +61,18 @@ class MetricsTest {
   }
 
   @Test
+  void thePhaseOfAReturnIsExportedWithWhatIsLeftOfIt() {
+    InfoReply info =
+        info("repl_skip_state:fetching\nrepl_skip_left_bytes:900\nrepl_skip_left_seconds:3\n");
+
+    assertThat(scrape(new FieldMetrics(info)))
+        .contains(
+            "millrace_repl_skip_state{state=\"fetching\"} 1",
+            "millrace_repl_skip_left_bytes 900",
+            "millrace_repl_skip_left_seconds 3");
+  }
+
+  @Test
   void shouldExportDurationsInSeconds() {
     InfoReply info = info("aof_last_fsync_microseconds:2500\nlast_rollback_milliseconds:1500\n");
 

@@ -29,6 +29,18 @@ class ReadinessTest {
   }
 
   @Test
+  void aBaseThatComesFirstIsNotCalledAFullSync() {
+    assertThat(Readiness.checkFields(info("master_sync_in_progress:1", "repl_skip_state:loading")))
+        .contains("This replica is loading its master's base (repl_skip_state:loading).");
+  }
+
+  @Test
+  void aReplicaIsReadyWhileItFetchesItsHistory() {
+    assertThat(Readiness.checkFields(info("master_sync_in_progress:0", "repl_skip_state:fetching")))
+        .isEmpty();
+  }
+
+  @Test
   void aFollowerShouldBeReadyOnlyWhenInSync() {
     assertThat(
             Readiness.checkMember(
