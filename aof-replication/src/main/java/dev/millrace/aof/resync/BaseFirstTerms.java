@@ -27,6 +27,12 @@ public record BaseFirstTerms(boolean isForced, long baseBytesMax, long gapBytesM
   public static final String DECLINED = "+NOBASE";
 
   /**
+   * Follows the terms, with the offset of a connected replica. It asks whether the base would come
+   * first if it reconnected. The reply is the memory that the dataset takes, or {@link #DECLINED}.
+   */
+  public static final String QUERY_OPTION = "base-for";
+
+  /**
    * The option, in the handshake and in each ACK, with the offset from which a replica has yet to
    * fetch the stream.
    */

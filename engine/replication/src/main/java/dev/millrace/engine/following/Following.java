@@ -1,5 +1,6 @@
 package dev.millrace.engine.following;
 
+import dev.millrace.engine.following.history.LagReturn;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.admin.info.InfoSection;
@@ -110,6 +111,7 @@ public final class Following implements AutoCloseable {
   private final ReplicaPosition position;
   private final KeyspaceSwap datasets;
   private final BaseFirst baseFirst;
+private final LagReturn lagReturn;
   private final SecondDatasetRoom room =
       new SecondDatasetRoom(SystemMemory.CURRENT::availableBytes);
   private final SelfRepair repair;
@@ -205,8 +207,11 @@ public final class Following implements AutoCloseable {
     LostMaster lostMaster =
         new LostMaster(clients, dataset.keyspace, store, core.environment()::nanoTime);
     datasets = newSwap(listeners.tracking());
-    baseFirst = newBaseFirst();
-    replication.gapReaders().closedWhile(baseFirst::isFetchExpected);
+    BaseFirstObstacles server =
+        new BaseFirstObstacles(config, storage, dataset.keyspace, core.condition(), clients);
+    baseFirst = new BaseFirst(server, link, replication.replicas(), datasets::countAsChanged, core.clock());
+    lagReturn = new LagReturn(server, baseFirst, link, linkSettings, replication.counters(), room::fits, executor::submit);
+    replication.gapReaders().closedWhile(baseFirst::isFetchExpected, link::isConnected);
     repair = newSelfRepair();
     LinkFollower follower = newFollower(lostMaster, linkSettings.masterCheck(), plugins);
 
@@ -281,16 +286,6 @@ public final class Following implements AutoCloseable {
         core.clock());
   }
 
-  private BaseFirst newBaseFirst() {
-    return new BaseFirst(
-        new BaseFirstObstacles(
-            core.config(), storage, core.dataset().keyspace, core.condition(), core.clients()),
-        link,
-        masterSide.replication().replicas(),
-        room::fits,
-        datasets::countAsChanged,
-        core.clock());
-  }
 
   /**
    * Creates the master link's callbacks, including the two ways to replace the dataset: full sync
@@ -379,6 +374,11 @@ public final class Following implements AutoCloseable {
   public void beforeLoad() {
     role.beforeLoad();
     partialBase.restore();
+  }
+
+  /** Whether this replica was stuck, or lacked a write, when it stopped. Only during the load. */
+  public boolean hadFault() {
+    return stuckFile.hasSaved() || differsFile.hasSaved();
   }
 
   /** Creates what asks the configured master for its base during the start. */
@@ -515,6 +515,7 @@ public final class Following implements AutoCloseable {
     return nowMillis -> {
       ageWatch.tick(nowMillis);
       baseFirst.tick(nowMillis);
+lagReturn.tick(nowMillis);
       repair.tick(nowMillis);
       obstacles.tick(nowMillis);
       historyFetch.tick(nowMillis);

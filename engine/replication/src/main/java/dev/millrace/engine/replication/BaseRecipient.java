@@ -90,7 +90,12 @@ abstract sealed class BaseRecipient implements FullSyncs.Waiter {
     }
 
     @Override
-    public long sharedBytesMax(long end) {
+public boolean canDoWithout() {
+return true;
+}
+
+@Override
+public long sharedBytesMax(long end) {
       return (end - start) / SHARED_DIVISOR;
     }
 

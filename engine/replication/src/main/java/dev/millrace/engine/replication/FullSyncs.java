@@ -79,7 +79,12 @@ public final class FullSyncs implements Slice {
       return 1 << 20;
     }
 
-    /** See {@link Replica#needsCurrentBase()}. */
+    /** Whether the replica resumes from the AOF if no snapshot can be written. */
+default boolean canDoWithout() {
+return false;
+}
+
+/** See {@link Replica#needsCurrentBase()}. */
     boolean needsCurrentBase();
 
     /**
@@ -354,7 +359,8 @@ public final class FullSyncs implements Slice {
             && !log.require().isInMemory()
             && stream.changesEnd() > offset
             && source == Source.NEW_BASE
-            && mayTakeBase()
+&& !bases.lastFailed()
+&& mayTakeBase()
             && !lifeCycle.isFailing()
             && bases.isLikelyToFit(log.require());
     return new BaseSources(
@@ -483,8 +489,8 @@ public final class FullSyncs implements Slice {
       if (!isBeingSent && pin != null) {
         pin.close();
       }
-      if (bases.lastFailed()) {
-        source = Source.MEMORY;
+      if (bases.lastFailed() && !waiter.canDoWithout()) {
+source = Source.MEMORY;
       }
       waiter.failed(reason);
     }

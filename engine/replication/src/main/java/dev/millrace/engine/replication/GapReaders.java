@@ -27,15 +27,22 @@ public final class GapReaders {
   private final ReplicationStream stream;
   private final Map<Replica, Reader> waiting = new LinkedHashMap<>();
   private BooleanSupplier isFetchExpected = () -> false;
+private BooleanSupplier isLinkUp = () -> false;
 
   GapReaders(CurrentAof aof, ReplicationStream stream) {
     this.aof = aof;
     this.stream = stream;
   }
 
-  /** Sets what says whether the gaps of a replica's AOF are being closed. Only during startup. */
-  public void closedWhile(BooleanSupplier isExpected) {
+  /**
+   * Connects this to the replica's side. Only during startup.
+   *
+   * @param isExpected whether the gaps of the AOF are being closed
+   * @param hasMaster whether the link to the master is up
+   */
+  public void closedWhile(BooleanSupplier isExpected, BooleanSupplier hasMaster) {
     isFetchExpected = isExpected;
+    isLinkUp = hasMaster;
   }
 
   /** The offset from which the AOF will soon be held; {@link Long#MAX_VALUE} if none is due. */
@@ -56,10 +63,7 @@ public final class GapReaders {
 
   /** Runs {@code answer} once the offset is not {@link #isAwaited}, unless the connection ends. */
   void await(Replica replica, Connection connection, long offset, Runnable answer) {
-    if (!isAwaited(offset)) {
-      answer.run();
-      return;
-    }
+    
     LOG.info(
         "{} waits for offset {}, which this server is fetching from its master",
         replica.name(),
@@ -83,7 +87,12 @@ public final class GapReaders {
       Reader reader = waiting.get(replica);
       if (reader != null && !isAwaited(reader.offset)) {
         waiting.remove(replica);
-        reader.answer.run();
+        if (stream.isFollowing() && !isLinkUp.getAsBoolean()) {
+          // Its next PSYNC is told to try again, instead of getting a full sync now.
+          ReplicaLinks.close(replica);
+        } else {
+          reader.answer.run();
+        }
       }
     }
   }

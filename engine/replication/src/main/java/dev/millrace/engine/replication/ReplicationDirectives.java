@@ -45,4 +45,9 @@ public record ReplicationDirectives(ReplicationSettings directives, PersistenceS
     long time = persistence.aofRetentionTime.value();
     return TimeUnit.SECONDS.toMillis(time == 0 ? grace : Math.min(grace, time));
   }
+
+@Override
+public boolean writesNeedReplicas() {
+return directives.minReplicasToWrite.value() > 0;
+}
 }

@@ -22,4 +22,7 @@ public interface ReplicationOptions {
 
   /** Whether a new link is compressed if the replica offers zstd. */
   boolean compresses();
+
+/** Whether {@code min-replicas-to-write} makes writes depend on replicas that are online. */
+boolean writesNeedReplicas();
 }

@@ -131,7 +131,17 @@ final class Resyncs {
       answer(psync, true);
       return;
     }
-    master.gapReaders().await(replica, connection, psync.start(), () -> checkAndAnswer(psync));
+    if (isWorthWaiting(psync)) {
+      master.gapReaders().await(replica, connection, psync.start(), () -> checkAndAnswer(psync));
+    } else {
+      checkAndAnswer(psync);
+    }
+  }
+
+  private boolean isWorthWaiting(Psync psync) {
+    return master.gapReaders().isAwaited(psync.start())
+        && ResyncPolicy.decide(new ResyncRequest("", psync.id(), psync.start(), true, expectedSources())).outcome()
+            != ResyncDecision.Outcome.FULL;
   }
 
   private boolean isWaiting(Replica replica) {
@@ -373,6 +383,19 @@ final class Resyncs {
   private ResyncRequest request(
       Connection connection, @Nullable ReplicationId id, long start, boolean betweenCommands) {
     return new ResyncRequest(connection.remoteAddress(), id, start, betweenCommands, sources());
+  }
+
+  /**
+   * The memory that the dataset takes, if a connected replica at this offset should reconnect for
+   * the base; otherwise -1. It must not if that could cost it a full sync, or clients their writes.
+   */
+  long datasetBytesIfBaseFirst(BaseFirstTerms terms, long offset) {
+    ResyncRequest request = new ResyncRequest("", master.history().id(), offset, true, sources());
+    return settings.maxGapPercent() == 0
+            && !settings.writesNeedReplicas()
+            && ResyncPolicy.decideBaseFirst(request, terms, fullSyncs.basesAfter(offset)).isBaseFirst()
+        ? fullSyncs.snapshots().datasetBytes()
+        : -1;
   }
 
   /** The request that a connected replica would make if it reconnected now. */

@@ -34,12 +34,12 @@ final class RoleAtStart {
     listening.countDown();
   }
 
-  /** Whether this server is configured as a replica, and may connect to its master. */
+  /** Whether this server is a sound replica, and may connect before its dataset is loaded. */
   boolean mayConnect() {
     ReplicaOf master = following.role().master();
     return master.isSet()
         && !master.equals(ReplicaOf.PENDING_ELECTION)
-        && listening.getCount() == 0;
+        && listening.getCount() == 0 && !following.hadFault();
   }
 
   /**

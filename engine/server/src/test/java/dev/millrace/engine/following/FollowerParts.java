@@ -252,7 +252,6 @@ public BaseFirst newBaseFirst() {
         new BaseFirstObstacles(config, storage, dataset.keyspace, condition, clients),
         link,
         new Replicas(),
-        _ -> true,
         () -> {},
         () -> nowMillis);
   }

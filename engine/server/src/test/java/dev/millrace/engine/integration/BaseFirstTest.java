@@ -419,6 +419,74 @@ class BaseFirstTest {
     assertThat(outage.replica.log()).contains("Flushing old data");
   }
 
+  /** Puts a connected replica behind a slow link far behind, and returns its master. */
+  private static SimulatedServer makeLag(SimulatedServer replica, String... masterDirectives) {
+    SimulatedServer master = SimulatedServer.start(masterDirectives);
+    master.host.baseFirstSavingMin(10_000);
+    replica.host.baseFirstSavingMin(10_000);
+    replica.follow(master);
+    replica.routeTo(master).bandwidth(50_000);
+    master.client().text("EVAL", "for i = 1, 1000 do redis.call('SET', 'k', string.rep('v', 1000) .. i) end", 0);
+    return master;
+  }
+
+  @Simulated
+  @Test
+  void aConnectedReplicaThatFallsFarBehindReconnectsForTheBase() {
+    SimulatedServer replica = SimulatedServer.start();
+    SimulatedServer master = makeLag(replica);
+
+    replica.awaitEqual(master);
+    assertThat(replica.infoNumber("replication", "repl_skipped_bytes")).isPositive();
+    eventually(() -> state(replica).equals("none"));
+    assertThat(replica.log()).doesNotContain("Connection with master lost");
+    assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
+  }
+
+  @Simulated
+  @ParameterizedTest
+  @ValueSource(strings = {"min-replicas-to-write 1", "repl-log-max-gap-percent 200"})
+  void itKeepsItsLinkIfThatProtectsTheMastersWritesOrItsOwnAof(String directive) {
+    SimulatedServer replica = SimulatedServer.start();
+    SimulatedServer master = makeLag(replica, directive);
+
+    replica.awaitEqual(master);
+    assertThat(master.infoNumber("stats", "sync_partial_ok")).isZero();
+    assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
+  }
+
+  @Simulated
+  @Test
+  void aChainedReplicaGetsNoFullSyncWhileTheTopMasterIsAway() {
+    SimulatedServer chained = SimulatedServer.start();
+    Outage outage = new Outage(List.of(), before -> chained.follow(before.replica));
+    outage.beginToFetch();
+    eventually(() -> outage.replica.log().contains("waits for offset"));
+    outage.master.kill();
+    sleepMillis(70_000);
+    assertThat(state(outage.replica)).isEqualTo("incomplete");
+
+    outage.master.restart();
+    chained.awaitEqual(outage.master);
+    assertThat(outage.replica.infoNumber("stats", "sync_full")).isEqualTo(1);
+  }
+
+  @Simulated
+  @Test
+  void aLinkThatNeverCarriesAWholeSegmentMakesNoReaderWaitForEver() {
+    Outage outage = new Outage();
+    outage.beginToFetch();
+    outage.replica.routeTo(outage.master).bandwidth(2000);
+    for (int i = 0; i < 12; i++) {
+      outage.replica.routeTo(outage.master).reset();
+      sleepMillis(10_000);
+    }
+    assertThat(state(outage.replica)).isEqualTo("incomplete");
+
+    outage.replica.routeTo(outage.master).bandwidth(1_000_000);
+    outage.assertCatchesUpHavingSkipped(outage.baseAt - outage.leftAt);
+  }
+
   /** An outage of a replica whose own files take ten seconds to load. */
   private static Outage outageOfStoppedReplica() {
     Outage outage =
@@ -652,9 +720,10 @@ class BaseFirstTest {
   }
 
   @Simulated
-  @Test
-  void l5_aBaseWithTheLocalWritesOfItsSenderIsNotUsed() {
-    Outage outage = new Outage();
+  @ParameterizedTest
+@ValueSource(strings = {"swapdb", "disabled"})
+void l5_aBaseWithTheLocalWritesOfItsSenderIsNotUsed(String load) {
+Outage outage = new Outage("repl-diskless-load " + load, "loading-process-events-interval-bytes 1024");
     SimulatedServer relay = SimulatedServer.start("replica-read-only no", "repl-skip-replay no");
     outage.replica.follow(outage.master);
     outage.replica.awaitOffset(outage.master);
@@ -670,6 +739,7 @@ class BaseFirstTest {
     outage.replica.follow(relay);
     outage.replica.awaitEqual(outage.master);
     assertThat(outage.replica.log()).contains("base has local writes");
+assertThat(relay.infoNumber("stats", "sync_full")).isZero();
     assertThat(outage.replica.infoNumber("replication", "repl_skipped_bytes")).isEqualTo(skipped);
   }
 }

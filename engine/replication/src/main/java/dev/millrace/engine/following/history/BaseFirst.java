@@ -7,10 +7,7 @@ import dev.millrace.backlog.Cooldown;
 import dev.millrace.backlog.OffsetRange;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.admin.info.InfoWriter;
-import dev.millrace.engine.config.ReplicationSettings.DisklessLoad;
 import dev.millrace.engine.config.ReplicationSettings.SkipReplay;
-import dev.millrace.engine.core.CatchUp;
-import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.following.link.LinkState;
 import dev.millrace.engine.following.link.MasterLink;
@@ -21,7 +18,6 @@ import dev.millrace.engine.replication.WriteRate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,14 +37,26 @@ public final class BaseFirst implements Periodic {
   /** For how long readers wait for a fetch that makes no progress. */
   private static final long STALL_MILLIS = 60_000;
 
-  /** A connected replica asks for the base once it lags by so many bases, and least savings. */
-  private static final int LAG_FACTOR = 4;
+
+  /** From then on, only a segment that has been added counts as progress. */
+  private static final int LOST_SEGMENTS_MAX = 3;
+
+  /** Why the replica would take a base first. */
+  private enum Occasion {
+    RECONNECT,
+    /** It has left a healthy link, and must go on serving its dataset. */
+    LAG,
+    /** A base has proved unusable, so the next connection gets a plain partial resync. */
+    NONE,
+    /** It keeps its link, because its master has no base to send that it could use. */
+    ONLY_RECONNECT
+  }
 
   private final BaseFirstObstacles obstacles;
   private final Storage storage;
   private final CurrentLink link;
   private final Replicas replicas;
-  private final LongPredicate hasMemoryFor;
+  
   private final Runnable onSwap;
   private final LongSupplier clockMillis;
   private final Cooldown sinceProgress = new Cooldown(STALL_MILLIS);
@@ -67,30 +75,32 @@ public final class BaseFirst implements Periodic {
   /** Why the attempts since the last progress have failed; empty if none has. */
   private String failure = "";
 
-  /** After a base has proved unusable, the next connection gets a plain partial resync. */
-  private boolean hasFailed;
+  /** How many attempts in a row have lost the segment that they had begun. */
+  private int lostSegments;
 
-  /** The lag at which the link reconnects, to offer the terms again. */
-  private long askAtLagBytes = Long.MAX_VALUE;
+  private Occasion occasion = Occasion.RECONNECT;
+  private @Nullable MasterLink lastLink;
+
+  private long receivedFrom = Long.MAX_VALUE;
 
   /**
    * Begins without a return.
    *
-   * @param hasMemoryFor whether a dataset of that size fits beside the live one
+   
    * @param onSwap runs when a base has replaced the dataset
    */
   public BaseFirst(
       BaseFirstObstacles obstacles,
       CurrentLink link,
       Replicas replicas,
-      LongPredicate hasMemoryFor,
+      
       Runnable onSwap,
       LongSupplier clockMillis) {
     this.obstacles = obstacles;
     this.storage = obstacles.storage();
     this.link = link;
     this.replicas = replicas;
-    this.hasMemoryFor = hasMemoryFor;
+    
     this.onSwap = onSwap;
     this.clockMillis = clockMillis;
   }
@@ -109,10 +119,24 @@ public final class BaseFirst implements Periodic {
   }
 
   private boolean mayAsk() {
-    return !hasFailed && obstacle() == null && obstacles.ofClients() == null;
+    return occasion != Occasion.NONE && obstacle() == null && obstacles.ofClients() == null;
   }
 
-  private BaseFirstTerms terms() {
+  /** Never during a fetch: a link that is slower than the writes would carry base after base. */
+  boolean mayLeaveLink() {
+    return occasion == Occasion.RECONNECT && state == SkipState.NONE && mayAsk();
+  }
+
+  void leftLink() {
+    occasion = Occasion.LAG;
+  }
+
+  /** Why the dataset must not be flushed to make room for a base; null if it may be. */
+  public @Nullable String obstacleToFlush() {
+    return occasion == Occasion.LAG ? "the master's base does not fit beside the dataset" : obstacle();
+  }
+
+  BaseFirstTerms terms() {
     LogRetention retention = storage.store().log().require().retention();
     boolean hasReaders = retention.isFollowed() || replicas.anyNeedsStream();
     return new BaseFirstTerms(
@@ -149,7 +173,7 @@ public final class BaseFirst implements Periodic {
 
   /** Called when a base has proved unusable. */
   public void failed() {
-    hasFailed = true;
+    occasion = Occasion.NONE;
   }
 
   /** Called when the base at this offset has become the dataset. */
@@ -159,26 +183,22 @@ public final class BaseFirst implements Periodic {
     LOG.info(
         "The master's base has replaced the dataset, so {} bytes were not executed",
         baseOffset - baseFrom);
-    expectFetch();
+    lostSegments = 0;
+progressed();
+tick(clockMillis.getAsLong());
   }
 
   /** Called when the stream of a new connection begins. Its master may have what another lacked. */
   public void streamBegins(MasterLink from, boolean isMillrace) {
-    long lagBytes = from.isBaseFirst() ? 0 : obstacles.condition().age().lagBytes();
-    // The master has just declined at the present lag.
-    askAtLagBytes =
-        isMillrace && !hasFailed
-            ? Math.max(
-                LAG_FACTOR * storage.store().log().environment().baseFirstSavingMin(), 2 * lagBytes)
-            : Long.MAX_VALUE;
-    hasFailed = false;
-    expectFetch();
-  }
-
-  private void expectFetch() {
-    progressed();
+    occasion = isMillrace && occasion != Occasion.NONE ? Occasion.RECONNECT : Occasion.ONLY_RECONNECT;
+    if (!from.equals(lastLink) || lostSegments < LOST_SEGMENTS_MAX) {
+      lostSegments = from.equals(lastLink) ? lostSegments : 0;
+      progressed();
+    }
+    lastLink = from;
     tick(clockMillis.getAsLong());
   }
+
 
   /** The offset from which the stream is to be fetched, or {@code NO_GAP}. */
   long gapStart() {
@@ -191,18 +211,26 @@ public final class BaseFirst implements Periodic {
   }
 
   /**
-   * Called when the fetch has received more. After a limit or a stall, only a segment that has been
-   * added shows that it works again.
+   * Called when the fetch has received more.
+   *
+   * @param hasAdded whether this attempt has added a segment
    */
   void received(boolean hasAdded) {
-    if (hasAdded || (isFetchExpected() && failure.isEmpty())) {
+    lostSegments = hasAdded ? 0 : lostSegments;
+    if (lostSegments < LOST_SEGMENTS_MAX) {
       progressed();
     }
   }
 
-  /** Called when an attempt at the fetch has failed. */
-  void interrupted(String why) {
+  /** See {@link SegmentFetcher#receivedFrom}. */
+void receivedFrom(long offset) {
+    receivedFrom = offset;
+  }
+
+  /** Called when an attempt at the fetch has ended early. */
+  void interrupted(String why, boolean hasLostSegment) {
     failure = why;
+    lostSegments += hasLostSegment ? 1 : 0;
   }
 
   private void progressed() {
@@ -244,13 +272,13 @@ public final class BaseFirst implements Periodic {
     } else {
       enter(
           isFetchExpected() ? SkipState.FETCHING : SkipState.INCOMPLETE,
-          gaps.stream().mapToLong(OffsetRange::lengthBytes).sum());
+          Math.max(1, gaps.stream().mapToLong(gap -> Math.clamp(receivedFrom, gap.start(), gap.end()) - gap.start()).sum()));
     }
     gapStart = gaps.isEmpty() ? BaseFirstTerms.NO_GAP : gaps.getFirst().start();
     rate.sample(-leftBytes, nowMillis);
     if (open != null) {
       open.acks().gap(isFetchExpected() ? gapStart : BaseFirstTerms.NO_GAP);
-      askIfFarBehind(open);
+      
     }
   }
 
@@ -264,8 +292,11 @@ public final class BaseFirst implements Periodic {
   }
 
   private void enter(SkipState next, long left) {
-    leftBytes = left;
-    if (next == state) {
+    if (left > leftBytes) {
+rate.restart();
+}
+leftBytes = left;
+if (next == state) {
       return;
     }
     SegmentedLog log = storage.store().log().log();
@@ -284,28 +315,6 @@ public final class BaseFirst implements Periodic {
     rate.restart();
   }
 
-  /**
-   * Reconnects if the base has become the shorter way. Never without memory for both datasets,
-   * because a write peak would then empty all replicas at once, and never during a fetch, because a
-   * link that is slower than the writes would then carry base after base.
-   */
-  private void askIfFarBehind(MasterLink open) {
-    DataAge age = obstacles.condition().age();
-    if (age.lagBytes() >= askAtLagBytes
-        && age.lagBytes() >= LAG_FACTOR * storage.store().log().baseBytes()
-        && age.lagMillis() >= CatchUp.CAUGHT_UP_MILLIS
-        && state == SkipState.NONE
-        && open.isConnected()
-        && obstacles.config().replication.replDisklessLoad.value() == DisklessLoad.SWAPDB
-        && mayAsk()
-        && hasMemoryFor.test(obstacles.keyspace().usedBytes())) {
-      LOG.info(
-          "This replica lags by {}, and reconnects to ask for the master's base first",
-          InfoWriter.human(age.lagBytes()));
-      askAtLagBytes = Long.MAX_VALUE;
-      open.reconnect();
-    }
-  }
 
   /** Writes the INFO fields of a replica. */
   public void write(InfoWriter out) {

@@ -27,7 +27,8 @@ public record BaseFirstObstacles(
     Keyspace keyspace,
     ReplicaCondition condition,
     Clients clients) {
-  private static final String HELLO_CHANNEL = "__sentinel__:hello";
+  private static final String MIXED_BASE = "the master's base has local writes or lacks data";
+private static final String HELLO_CHANNEL = "__sentinel__:hello";
 
   /** Looks at this server, at any time until the base has replaced the dataset. */
   @Nullable String ofServer() {
@@ -61,14 +62,20 @@ public record BaseFirstObstacles(
   /** Looks at a base that was loaded for this offset (law L5). Any thread. */
   public static @Nullable String ofBase(
       Keyspace loaded, Map<String, String> aux, long offset, ReplicationHistory history) {
+    return isMixed(loaded) ? MIXED_BASE : ofHeader(aux, offset, history);
+  }
+
+  /** What {@link #ofBase} can tell from the aux fields alone. Any thread. */
+  public static @Nullable String ofHeader(Map<String, String> aux, long offset, ReplicationHistory history) {
     RdbHistory saved = RdbHistory.of(aux);
     if (saved == null
         || saved.offset() != offset
         || !history.covers(saved.history().id(), offset)) {
       return "the master's base is not known to belong to this replication history";
     }
-    return isMixed(loaded) || aux.containsKey(RdbHeader.ReplicationPoint.SYNC_LESS)
-        ? "the master's base has local writes or lacks data"
+    return aux.containsKey(RdbHeader.ReplicationPoint.LOCAL_WRITES)
+            || aux.containsKey(RdbHeader.ReplicationPoint.SYNC_LESS)
+        ? MIXED_BASE
         : null;
   }
 

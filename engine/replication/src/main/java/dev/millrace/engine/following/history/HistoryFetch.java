@@ -213,7 +213,8 @@ public final class HistoryFetch implements Periodic {
     }
     running.fetchFrom(from);
     running.pace().yieldToStream(isBehind(nowMillis));
-    if (running.pace().receivedBytes() > receivedBytes) {
+    baseFirst.receivedFrom(running.receivedFrom());
+if (running.pace().receivedBytes() > receivedBytes) {
       receivedBytes = running.pace().receivedBytes();
       baseFirst.received(running.hasAdded());
     }
@@ -228,6 +229,14 @@ public final class HistoryFetch implements Periodic {
     }
     if (outcome != null) {
       fetcher = null;
+      baseFirst.receivedFrom(Long.MAX_VALUE);
+      if (outcome.state() != FetchState.LIMITED) {
+        String cause = outcome.cause().isEmpty() ? "the link to the master keeps breaking" : outcome.cause();
+        boolean hasLostSegment = running.hasBegun() && !running.hasAdded();
+        if (hasLostSegment || outcome.state() == FetchState.FAILING) {
+          baseFirst.interrupted(cause, hasLostSegment);
+        }
+      }
       pauseMillis = running.hasAdded() ? RETRY_MILLIS : pauseMillis;
       ended(outcome, coverage, nowMillis);
     }
@@ -246,8 +255,6 @@ public final class HistoryFetch implements Periodic {
       RetentionLimit limit = outcome.limit();
       boolean isRetention = limit == RetentionLimit.SIZE || limit == RetentionLimit.TIME;
       baseFirst.limited(causeForGap(limit), !isRetention);
-    } else {
-      baseFirst.interrupted(outcome.cause());
     }
     if (reasonToIdle(coverage) == null && (reported.add(state) || isOtherLimit)) {
       LOG.warn(

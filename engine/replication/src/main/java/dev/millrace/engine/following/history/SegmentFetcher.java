@@ -98,6 +98,7 @@ final class SegmentFetcher {
   private final FetchPace pace;
 
   private volatile long fromOffset;
+private volatile long receivedFrom = Long.MAX_VALUE;
   private volatile boolean isCancelled;
   private volatile @Nullable MasterConnection connection;
   private final AtomicReference<Progress> progress = new AtomicReference<>(Progress.ASKING);
@@ -141,7 +142,12 @@ final class SegmentFetcher {
     return progress.get() != Progress.ASKING;
   }
 
-  FetchPace pace() {
+  /** About the offset from which the stream has arrived, if segments came from their end. */
+long receivedFrom() {
+return receivedFrom;
+}
+
+FetchPace pace() {
     return pace;
   }
 
@@ -194,9 +200,11 @@ final class SegmentFetcher {
       // The master may have compressed or deleted the segment since.
       String header = request(conn, Math.max(0, gapStart), end, timesUpTo);
       SegmentOffer offer = SegmentProtocol.parseOffer(header, end);
-      // A master of release 0.10.0 sends only whole segments.
-      if (offer == null || offer.start() < gapStart) {
+      if (offer == null) {
         return Outcome.NOT_HELD;
+      }
+      if (offer.start() < gapStart) {
+        throw new IOException("the master is of release 0.10.0, and sends only whole segments");
       }
       progress.compareAndSet(Progress.ASKING, Progress.RECEIVING);
       try (SegmentInput input = new SegmentInput(conn, pace, SegmentProtocol.isInChunks(header))) {
@@ -245,7 +253,15 @@ final class SegmentFetcher {
           arrival.marks.add(mark);
         }
       }
-      arrival.segment = target.receive(offer, SegmentProtocol.parseChecksum(line), input);
+      double streamBytesPerByte = (double) (offer.end() - offer.start()) / offer.storedBytes();
+      arrival.segment =
+          target.receive(
+              offer,
+              SegmentProtocol.parseChecksum(line),
+              leftBytes -> {
+                receivedFrom = offer.start() + (long) (leftBytes * streamBytesPerByte);
+                return input.next(leftBytes);
+              });
       awaitAdded();
       arrival.handOver();
     }

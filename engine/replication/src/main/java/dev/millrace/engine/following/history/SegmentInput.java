@@ -13,7 +13,7 @@ import java.nio.ByteBuffer;
  *
  * <p>Owned by: the thread that fetches.
  */
-final class SegmentInput implements SegmentImport.Source, AutoCloseable {
+final class SegmentInput implements AutoCloseable {
   private static final int BUFFER_BYTES = 256 << 10;
 
   private final MasterConnection connection;
@@ -28,8 +28,8 @@ final class SegmentInput implements SegmentImport.Source, AutoCloseable {
     this.input = new StreamInput(isInChunks ? this::readChunk : this::read, isInChunks);
   }
 
-  @Override
-  public ByteBuffer next(long bytesMax) throws IOException {
+  /** As {@link SegmentImport.Source#next}. */
+ByteBuffer next(long bytesMax) throws IOException {
     int count = 0;
     while (count == 0) {
       count = input.read(buffer, 0, (int) Math.min(buffer.length, bytesMax));

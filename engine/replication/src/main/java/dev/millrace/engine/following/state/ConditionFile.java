@@ -78,8 +78,13 @@ public final class ConditionFile implements ReplicaCondition.ReasonStore, AutoCl
     }
   }
 
-  @Override
-  public @Nullable String takeSaved() {
+  /** Whether the start has found a reason, which {@link #takeSaved} has yet to return. */
+public boolean hasSaved() {
+return saved != null;
+}
+
+@Override
+public @Nullable String takeSaved() {
     Saved before = saved;
     saved = null;
     if (kind == Kind.STUCK && before != null && streamOffset.getAsLong() > before.offset()) {

@@ -1,5 +1,9 @@
 package dev.millrace.engine.following.sync;
 
+import java.nio.channels.ReadableByteChannel;
+import dev.millrace.engine.snapshot.RdbReader;
+import java.util.Map;
+import java.util.HashMap;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.following.history.BaseFirst;
@@ -18,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Runs on: the master link thread.
  */
 sealed interface BaseInstall {
-  /** Why the old dataset must not be flushed now; null if it may be. */
-  @Nullable String refusalOfFlush() throws InterruptedException;
+  /** Why the old dataset must not be flushed for the stored base; null if it may be. */
+@Nullable String refusalOfFlush() throws IOException, InterruptedException;
 
   /** Why the loaded base must not become the dataset; null if it may. */
   @Nullable String refusal(RdbLoad base, boolean isFlushed) throws InterruptedException;
@@ -65,13 +69,22 @@ sealed interface BaseInstall {
       ExecutorCalls executor, BaseFirst baseFirst, FullSyncOffer offer, FullSyncStore store)
       implements BaseInstall, DatasetSwitch.ReplacementAof {
     @Override
-    public @Nullable String refusalOfFlush() throws InterruptedException {
-      return executor.call(baseFirst::obstacle);
+    public @Nullable String refusalOfFlush() throws IOException, InterruptedException {
+      String refusal = executor.call(baseFirst::obstacleToFlush);
+      if (refusal != null) {
+        return refusal;
+      }
+      try (ReadableByteChannel file = store.stored();
+          RdbReader reader = new RdbReader(file, 1, false)) {
+        Map<String, String> aux = new HashMap<>();
+        boolean _ = reader.endsAfterHeader(aux);
+        return BaseFirstObstacles.ofHeader(aux, offer.offset(), executor.call(baseFirst::history));
+      }
     }
 
     @Override
     public @Nullable String refusal(RdbLoad base, boolean isFlushed) throws InterruptedException {
-      String refusal = isFlushed ? null : refusalOfFlush();
+      String refusal = isFlushed ? null : executor.call(baseFirst::obstacle);
       return refusal != null
           ? refusal
           : BaseFirstObstacles.ofBase(

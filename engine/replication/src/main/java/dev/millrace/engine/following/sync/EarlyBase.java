@@ -113,7 +113,9 @@ public final class EarlyBase implements AutoCloseable {
       core.dataset().loaded(load.loader.keysLoaded(), 0);
       baseFirst.loaded(base.offset());
       return new LoadedAt(base.offset(), database);
-    } catch (IOException e) {
+    } catch (IOException | RuntimeException | OutOfMemoryError e) {
+      // Throws again if the cause is that the server is stopping.
+      progress.read(0);
       LOG.warn(
           "Loading this replica's own files instead of the master's base: {}", FileErrors.of(e));
       base.store().reject();

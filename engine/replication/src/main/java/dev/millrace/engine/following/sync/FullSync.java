@@ -258,16 +258,22 @@ final class FullSync implements MasterLink.Copy {
     refuseFor(install.refusal(next, flushed));
     ReplicationHistory history = install.history(next);
     log.fsync();
-    datasetSwitch.run(
-        link,
-        install.aof(),
+    DatasetSwitch.Next dataset =
         new DatasetSwitch.Next(
             next.dataset,
             next.libraries,
             offer.offset(),
             RdbAux.selectedDatabase(auxFields),
             history,
-            auxFields.containsKey(RdbHeader.ReplicationPoint.SYNC_LESS)));
+            auxFields.containsKey(RdbHeader.ReplicationPoint.SYNC_LESS));
+    try {
+      datasetSwitch.run(link, install.aof(), dataset);
+    } catch (IOException e) {
+      if (!link.isClosed()) {
+        install.rejected();
+      }
+      throw e;
+    }
     install.installed();
     link.fullSynced(auxFields);
     OldRedis.warnIfWriterOf(auxFields);
