@@ -9,7 +9,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} does not respond to scrapes.'
       - alert: MillraceNotReady
-        expr: millrace_ready == 0 unless on (job, instance) millrace_consensus_state{state="following"}
+        expr: millrace_ready == 0 unless on (job, instance) millrace_consensus_state{state="following"} unless on (job, instance) millrace_repl_skip_state{state="loading"}
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -82,11 +82,18 @@ groups:
   - name: millrace-replication
     rules:
       - alert: MillraceMasterLinkDown
-        expr: redis_master_link_up == 0
+        expr: redis_master_link_up == 0 unless on (job, instance) millrace_repl_skip_state{state="loading"}
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: 'The replica {{ $labels.instance }} has no link to its master.'
+      # While a returning replica loads its master's base, this rule replaces those on its link, readiness and staleness.
+      - alert: MillraceReplicaReturnStalled
+        expr: millrace_repl_skip_state{state="loading"} and on (job, instance) rate(redis_net_repl_input_bytes_total[2m]) < 1000
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The replica {{ $labels.instance }} is loading the base of its master, but receives next to nothing.'
       - alert: MillraceReplicaStuck
         expr: millrace_repl_stuck == 1
         labels: {severity: critical}
@@ -99,13 +106,13 @@ groups:
         annotations:
           summary: 'The replica {{ $labels.slave_ip }}:{{ $labels.slave_port }} is over 256 MB behind {{ $labels.instance }}.'
       - alert: MillraceReplicaStale
-        expr: millrace_replica_lag_seconds > 60
+        expr: millrace_replica_lag_seconds > 60 unless on (job, instance, slave_ip, slave_port) redis_connected_slave_offset_bytes{slave_state!="online"}
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: 'The replica {{ $labels.slave_ip }}:{{ $labels.slave_port }} lacks over a minute of the writes on {{ $labels.instance }}.'
       - alert: MillraceReplicaDataStale
-        expr: millrace_master_data_age_seconds and on (job, instance) millrace_master_data_stale == 1
+        expr: millrace_master_data_age_seconds and on (job, instance) millrace_master_data_stale == 1 unless on (job, instance) millrace_repl_skip_state{state="loading"}
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -135,7 +142,7 @@ groups:
         annotations:
           summary: 'The absent replica {{ $labels.slave_ip }}:{{ $labels.slave_port }} can no longer resume from {{ $labels.instance }} and will need a full sync. If it will not return, remove it with MILLRACE FORGET.'
       - alert: MillraceReplicaLacksHistory
-        expr: millrace_log_covers_replicas == 0 and on (job, instance) redis_slave_priority > 0
+        expr: millrace_log_covers_replicas == 0 and on (job, instance) redis_slave_priority > 0 unless on (job, instance) millrace_repl_skip_state{state=~"loading|fetching"}
         for: 30m
         labels: {severity: warning}
         annotations:

@@ -196,6 +196,32 @@ tests:
         eval_time: 35m
         exp_samples: [{labels: '{instance="a"}', value: 1}]
 
+  - name: a return alerts if its base stalls (a), but not while it loads (b) from its master (m), fetches (c) or has met its retention (d)
+    interval: 1m
+    input_series:
+      - {series: 'millrace_repl_skip_state{job="millrace",instance="a",state="loading"}', values: 1+0x35}
+      - {series: 'redis_net_repl_input_bytes_total{job="millrace",instance="a"}', values: 0+60x35}
+      - {series: 'millrace_ready{job="millrace",instance="a"}', values: 0+0x35}
+      - {series: 'redis_master_link_up{job="millrace",instance="a"}', values: 0+0x35}
+      - {series: 'millrace_master_data_age_seconds{job="millrace",instance="a"}', values: 3600+60x35}
+      - {series: 'millrace_master_data_stale{job="millrace",instance="a"}', values: 1+0x35}
+      - {series: 'millrace_repl_skip_state{job="millrace",instance="b",state="loading"}', values: 1+0x35}
+      - {series: 'redis_net_repl_input_bytes_total{job="millrace",instance="b"}', values: 0+60000000x35}
+      - {series: 'millrace_ready{job="millrace",instance="b"}', values: 0+0x35}
+      - {series: 'redis_master_link_up{job="millrace",instance="b"}', values: 0+0x35}
+      - {series: 'millrace_master_data_age_seconds{job="millrace",instance="b"}', values: 3600+60x35}
+      - {series: 'millrace_master_data_stale{job="millrace",instance="b"}', values: 1+0x35}
+      - {series: 'millrace_replica_lag_seconds{job="millrace",instance="m",slave_ip="b",slave_port="1"}', values: 0+60x35}
+      - {series: 'redis_connected_slave_offset_bytes{job="millrace",instance="m",slave_ip="b",slave_port="1",slave_state="send_bulk"}', values: 0+0x35}
+      - {series: 'millrace_repl_skip_state{job="millrace",instance="c",state="fetching"}', values: 1+0x35}
+      - {series: 'millrace_log_covers_replicas{job="millrace",instance="c"}', values: 0+0x35}
+      - {series: 'redis_slave_priority{job="millrace",instance="c"}', values: 100+0x35}
+      - {series: 'millrace_repl_skip_state{job="millrace",instance="d",state="incomplete"}', values: 1+0x35}
+    promql_expr_test:
+      - expr: count by (instance, alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples: [{labels: '{instance="a",alertname="MillraceReplicaReturnStalled"}', value: 1}]
+
   - name: a leader alerts for a missing copy (a), and for having no node and no voter to spare (b); a follower (c) and a whole group (d) do not
     interval: 1m
     input_series:
