@@ -4,6 +4,7 @@ import static java.lang.String.format;
 import static java.util.Locale.ROOT;
 
 import dev.millrace.process.ServerProcess;
+import dev.millrace.process.SlowLink;
 import dev.millrace.tools.resp.InfoText;
 import dev.millrace.tools.resp.RespConnection;
 import dev.millrace.tools.terminal.Screen;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Demo {
   private static final long BACKLOG_BYTES = 1 << 20;
+  private static final long SLOW_LINK_MEGABITS = 200;
   private static final int PIPELINE = 64;
   private static final int POLL_MILLIS = 25;
   private static final int REPLY_MILLIS_MAX = 120_000;
@@ -74,8 +76,12 @@ final class Demo {
      * Returns the disk space needed for the AOF, its base snapshot and the replica's RDB, plus a
      * margin.
      */
-    long diskBytes() {
-      return 4 * datasetBytes + 2 * missedBytes + SPARE_BYTES;
+    long diskBytes(boolean replicaHasAof) {
+      return (replicaHasAof ? 2 : 1) * (4 * datasetBytes + 2 * missedBytes) + SPARE_BYTES;
+    }
+
+    long retentionBytes() {
+      return Math.max(RETENTION_BYTES_MIN, 2 * (datasetBytes + missedBytes));
     }
   }
 
@@ -141,19 +147,23 @@ final class Demo {
     ServerProcess source = startMillrace(stock);
     ServerProcess master = stock == null ? source : stock;
     try (RespConnection toMaster = connect(master);
-        RespConnection toSource = connect(source)) {
+        RespConnection toSource = connect(source);
+        SlowLink link =
+            program.takesBaseFirst()
+                ? SlowLink.to(source.port(), SLOW_LINK_MEGABITS * 1_000_000 / 8)
+                : null) {
       if (stock != null) {
         awaitCaughtUp(toMaster, toSource, System.nanoTime() + TIMEOUT_NANOS);
       }
       load(toMaster);
-      ServerProcess replica = startReplica(source);
+      ServerProcess replica = startReplica(link == null ? source.port() : link.port());
       try (RespConnection toReplica = connect(replica)) {
         awaitInitialSync(toMaster, toReplica);
         Counters before = Counters.of(toSource);
         long disconnectOffset = disconnect(replica, toSource, toReplica);
         Outage outage = missWrites(toMaster, disconnectOffset);
         Outcome outcome = reconnect(master, replica, toMaster, toSource, toReplica, outage, before);
-        boolean passed = outcome.print(screen, program.source());
+        boolean passed = outcome.print(screen, program);
         if (kept) {
           screen.println("");
           screen.println(
@@ -175,7 +185,7 @@ final class Demo {
   private ServerProcess startStockMaster() throws IOException, InterruptedException {
     int port = ServerProcess.freePort();
     screen.println(format(ROOT, "0. Start redis-server as the master on port %d.", port));
-    List<String> directives = directives("master", port, null);
+    List<String> directives = directives("master", port, 0);
     directives.addAll(
         List.of(
             "--repl-diskless-sync-delay", "0",
@@ -187,8 +197,6 @@ final class Demo {
   private ServerProcess startMillrace(@Nullable ServerProcess master)
       throws IOException, InterruptedException {
     int port = ServerProcess.freePort();
-    long retention =
-        Math.max(RETENTION_BYTES_MIN, 2 * (sizes.datasetBytes() + sizes.missedBytes()));
     screen.println(
         format(
             ROOT,
@@ -201,7 +209,8 @@ final class Demo {
             sizes.transferBytesPerSecond() == 0
                 ? "0 (none)"
                 : (sizes.transferBytesPerSecond() >> 20) + " MB"));
-    List<String> directives = directives(program.source(), port, master);
+    List<String> directives =
+        directives(program.source(), port, master == null ? 0 : master.port());
     directives.addAll(
         List.of(
             "--appendonly",
@@ -211,7 +220,7 @@ final class Demo {
             "--aof-segment-size",
             Long.toString(sizes.segmentBytes()),
             "--aof-retention-size",
-            Long.toString(retention),
+            Long.toString(sizes.retentionBytes()),
             "--repl-transfer-max-rate",
             Long.toString(sizes.transferBytesPerSecond()),
             // The rate limit does not slow a replica that lags by less than this.
@@ -224,24 +233,29 @@ final class Demo {
     return start(program.source(), port, MillraceProgram.of(processors.ofMaster(), directives));
   }
 
-  private ServerProcess startReplica(ServerProcess source)
-      throws IOException, InterruptedException {
+  private ServerProcess startReplica(int sourcePort) throws IOException, InterruptedException {
     int port = ServerProcess.freePort();
     screen.println(
         format(
             ROOT,
-            "3. Start %s as the %s's replica on port %d.",
+            "3. Start %s as the %s's replica on port %d%s.",
             program.name(),
             program.source(),
-            port));
-    List<String> directives = directives("replica", port, source);
-    directives.addAll(List.of("--appendonly", "no"));
+            port,
+            program.takesBaseFirst()
+                ? ", behind a link of " + SLOW_LINK_MEGABITS + " Mbit/s"
+                : ""));
+    List<String> directives = directives("replica", port, sourcePort);
+    // Only a replica with an AOF takes a base first, however much it has missed.
+    directives.addAll(
+        program.takesBaseFirst()
+            ? List.of("--appendonly", "yes", "--aof-retention-size", "" + sizes.retentionBytes())
+            : List.of("--appendonly", "no"));
     return start("replica", port, program.command(processors.ofReplica(), directives));
   }
 
-  /** The directives that all servers have in common. */
-  private List<String> directives(String role, int port, @Nullable ServerProcess master)
-      throws IOException {
+  /** The directives that all servers have in common. A master has the {@code masterPort} 0. */
+  private List<String> directives(String role, int port, int masterPort) throws IOException {
     List<String> all =
         new ArrayList<>(
             List.of(
@@ -257,8 +271,8 @@ final class Demo {
                 Long.toString(BACKLOG_BYTES),
                 "--enable-debug-command",
                 "yes"));
-    if (master != null) {
-      all.addAll(List.of("--replicaof", "127.0.0.1 " + master.port()));
+    if (masterPort != 0) {
+      all.addAll(List.of("--replicaof", "127.0.0.1 " + masterPort));
     }
     return all;
   }
@@ -406,16 +420,30 @@ final class Demo {
       replica.resume();
       long linked = awaitLink(toSource);
       load.recordInto(busy);
-      long caughtUpOffset = watch(toSource, toReplica, outage.offset(), linked);
+      if (program.takesBaseFirst()) {
+        timing = new BaseFirstWatch(screen, toReplica, sizes).run(toSource, returned, linked);
+      } else {
+        long bytes = watch(toSource, toReplica, outage.offset(), linked) - outage.offset();
+        long caughtUp = System.nanoTime();
+        timing = new Timing(returned, linked, caughtUp, caughtUp, bytes);
+      }
       load.recordInto(unmeasured);
-      timing = new Timing(returned, linked, System.nanoTime(), caughtUpOffset - outage.offset());
     }
     screen.println("6. Stop the client and compare master and replica.");
     awaitCaughtUp(toMaster, toReplica, System.nanoTime() + TIMEOUT_NANOS);
     Counters after = Counters.of(toSource);
     String masterDigest = toMaster.call("DEBUG", "DIGEST");
     String replicaDigest = toReplica.call("DEBUG", "DIGEST");
-    return new Outcome(outage, timing, before, after, baseline, busy, masterDigest, replicaDigest);
+    return new Outcome(
+        outage,
+        timing,
+        before,
+        after,
+        toReplica.info("replication"),
+        baseline,
+        busy,
+        masterDigest,
+        replicaDigest);
   }
 
   private static long awaitLink(RespConnection toMaster) throws IOException, InterruptedException {

@@ -4,6 +4,7 @@ import dev.millrace.tools.terminal.Screen;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -34,8 +35,8 @@ public final class DemoCommand implements Callable<Integer> {
   @Option(
       names = "--dataset-mb",
       paramLabel = "MB",
-      description = "Size of the dataset in 10^6 bytes (default: ${DEFAULT-VALUE}).")
-  private int datasetMegabytes = 200;
+      description = "Size of the dataset in 10^6 bytes (default: 200, or 50 with --base-first).")
+  private @Nullable Integer givenDatasetMegabytes;
 
   @Option(
       names = "--missed-mb",
@@ -83,6 +84,13 @@ public final class DemoCommand implements Callable<Integer> {
           "Run master and replica on a stock redis-server (from the PATH, or --redis-server), with Millrace as a relay between them.")
   private boolean relay;
 
+  @Option(
+      names = "--base-first",
+      description =
+          "Show a long outage behind a link of 200 Mbit/s: the replica loads the master's base and is"
+              + " current, and then fetches the writes that it has missed.")
+  private boolean baseFirst;
+
   @Mixin private DemoDirectoryOptions place = new DemoDirectoryOptions();
 
   @Option(
@@ -102,6 +110,7 @@ public final class DemoCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
+    int datasetMegabytes = Objects.requireNonNullElse(givenDatasetMegabytes, baseFirst ? 50 : 200);
     requirePositive("--dataset-mb", datasetMegabytes);
     requirePositive("--missed-mb", missedMegabytes);
     requirePositive("--segment-mb", segmentMegabytes);
@@ -113,10 +122,19 @@ public final class DemoCommand implements Callable<Integer> {
     if (relay && redisServer == null) {
       redisServer = Path.of("redis-server");
     }
-    if (compress && redisServer != null && spec != null) {
+    if ((compress || baseFirst) && redisServer != null && spec != null) {
       throw new ParameterException(
           spec.commandLine(),
-          "--compress and " + (relay ? "--relay" : "--redis-server") + " exclude each other");
+          (compress ? "--compress" : "--base-first")
+              + " and "
+              + (relay ? "--relay" : "--redis-server")
+              + " exclude each other");
+    }
+    // The master decides by its default rule, which gives a shorter outage a plain partial resync.
+    long missedMin = Math.max(70, 3L * datasetMegabytes);
+    if (baseFirst && missedMegabytes < missedMin && spec != null) {
+      throw new ParameterException(
+          spec.commandLine(), "--base-first needs a --missed-mb of at least " + missedMin);
     }
 
     Demo.Sizes sizes =
@@ -129,8 +147,8 @@ public final class DemoCommand implements Callable<Integer> {
             transferMegabytes * (1L << 20));
     ReplicaProgram program =
         new ReplicaProgram(
-            redisServer == null ? null : StockRedis.at(redisServer), compress, relay);
-    try (DemoDirectory directory = place.open(sizes.diskBytes())) {
+            redisServer == null ? null : StockRedis.at(redisServer), compress, relay, baseFirst);
+    try (DemoDirectory directory = place.open(sizes.diskBytes(baseFirst))) {
       Screen screen = new Screen(out, terminal);
       boolean passed =
           new Demo(screen, directory, program, Processors.ofThisProcess(), sizes, place.isKept())

@@ -10,8 +10,10 @@ import org.jspecify.annotations.Nullable;
  * @param redis the stock server; null for Millrace
  * @param compresses whether the link uses zstd, which needs Millrace
  * @param isBehindRelay whether the master is the stock server too, with Millrace between them
+ * @param takesBaseFirst whether the replica has an AOF and a slow link, which needs Millrace
  */
-record ReplicaProgram(@Nullable StockRedis redis, boolean compresses, boolean isBehindRelay) {
+record ReplicaProgram(
+    @Nullable StockRedis redis, boolean compresses, boolean isBehindRelay, boolean takesBaseFirst) {
   /** The role of the Millrace server that the replica follows. */
   String source() {
     return isBehindRelay ? "relay" : "master";

@@ -89,6 +89,36 @@ class DemoCommandTest {
 
   @Test
   @Tag("long")
+  void theReplicaResumesAtItsOffsetHoweverMuchItHasMissed(@TempDir Path parent) {
+    String far = "demo --dataset-mb 3 --missed-mb 70 --calm-seconds 1 --dir ";
+    CommandLineRun run = CommandLineRun.of((Object[]) (far + parent).split(" ", -1));
+
+    assertThat(run.status()).as(run.out() + run.err()).isZero();
+    assertThat(run.out()).contains("(IN_LOG)", "PASSED: the replica resumed at its offset");
+  }
+
+  @Test
+  void withTheBaseFirstTheReplicaIsCurrentAndThenFetchesItsHistory(@TempDir Path parent) {
+    String far = "demo --base-first --dataset-mb 3 --missed-mb 70 --calm-seconds 1 --dir ";
+    CommandLineRun run = CommandLineRun.of((Object[]) (far + parent).split(" ", -1));
+
+    assertThat(run.status()).as(run.out() + run.err()).isZero();
+    assertThat(run.out())
+        .containsSubsequence("is current after", "0.0 MB left", "with the base first", "PASSED:");
+    assertThat(number(run, "bytes from the AOF")).isGreaterThan(69_000_000);
+    assertThat(parent).isEmptyDirectory();
+  }
+
+  @Test
+  void theBaseFirstNeedsAMillraceReplicaAndALongOutage() {
+    assertThat(CommandLineRun.of("demo", "--base-first", "--relay").err())
+        .contains("--base-first and --relay exclude each other");
+    assertThat(CommandLineRun.of("demo", "--base-first", "--missed-mb", 100).err())
+        .contains("needs a --missed-mb of at least 150");
+  }
+
+  @Test
+  @Tag("long")
   void theReportedRatesShouldFollowTheTransferLimit(@TempDir Path parent) {
     String limited =
         "demo --transfer-rate-mb 4 --write-rate 100 --dataset-mb 1 --missed-mb 6"
