@@ -44,6 +44,8 @@ class ScriptOptionsTest {
     "replication catch-up --fast-forward, does not apply with --megabytes",
     "replication catch-up --only plain, only for sustained",
     "replication catch-up --contenders millrace --stock-replica stream, need a peer",
+    "replication returns --outages 0, must be greater than 0",
+    "replication returns --links -1, must not be negative",
     "replication sustained --chart /missing/chart.svg, does not exist",
     "replication sustained --only cash, cash",
     "replication sustained --calm-seconds 1 --warmup-seconds 1, replaces --warmup-seconds",

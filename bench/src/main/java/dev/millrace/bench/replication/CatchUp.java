@@ -338,6 +338,10 @@ final class CatchUp extends ReplicaComparison {
       settings.addAll(
           wholeOutageInMemory(Long.toString(writes * (STREAM_BYTES_PER_WRITE + valueBytes))));
     }
+    if (lineup.runsMillrace(contender) && !stockMaster) {
+      // The figures are per executed write, and a base that came first would spare the execution.
+      settings.addAll(List.of("--repl-skip-replay", "no"));
+    }
     RunningServer master = startOnVolume(stockMaster ? stock : contender, settings, resources);
     fill(master, keys, valueBytes);
     MeasuredServer server =

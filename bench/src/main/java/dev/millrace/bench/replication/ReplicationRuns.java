@@ -25,6 +25,7 @@ public final class ReplicationRuns {
     addPreset(root, "race", "--writes=2000000 --keys=5000000 --value-bytes=64");
     addPreset(root, "outage", "--seconds=600 --rounds=1 --contenders=millrace,redis7");
     Stream.of(
+            new Returns(),
             new SustainedPeak(),
             new Delay(),
             new NewReplica(),

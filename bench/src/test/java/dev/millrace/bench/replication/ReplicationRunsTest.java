@@ -118,6 +118,27 @@ class ReplicationRunsTest {
   }
 
   @Test
+  void theMapOfReturnsHasBothTimesAndNamesItsWorstCell() {
+    String report =
+        report(
+            "returns --datasets 2 --outages 0.1,40 --links 1000 --rest-seconds 0 --rounds 1"
+                + PAIRS);
+
+    List<Map<String, String>> rows = rowsOfFirstTable(report);
+    assertThat(rows).map(row -> row.get("Millrace: by")).containsExactly("replay", "base first");
+    assertThat(number(rows.getLast(), "Millrace: history complete, s"))
+        .isGreaterThanOrEqualTo(number(rows.getLast(), "Millrace: current, s"));
+    assertThat(number(rows.getLast(), "Millrace: MB sent")).isGreaterThan(80);
+    assertThat(report).contains("The worst cell is a dataset of 2 MB");
+  }
+
+  @Test
+  void aReturnThatItsLinkCannotCarryInFiveMinutesIsLeftOut() {
+    assertThat(report("returns --datasets 2000 --outages 10 --links 200" + PAIRS))
+        .contains("over five minutes: a dataset of 2,000 MB, an outage of 10 ×, 200 Mbit/s.");
+  }
+
+  @Test
   void aCatchUpThatIsAFullSyncShouldFail() {
     Contender smallBacklog = Contender.parse("Small=redis-server --repl-backlog-size 16kb");
 

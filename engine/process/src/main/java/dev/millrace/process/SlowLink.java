@@ -27,6 +27,7 @@ public final class SlowLink implements AutoCloseable {
 
   private final ServerSocket listener;
   private final int target;
+  private final int bufferBytes;
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
   private final AtomicLong forwarded = new AtomicLong();
   private final AtomicLong drops = new AtomicLong();
@@ -37,18 +38,26 @@ public final class SlowLink implements AutoCloseable {
   private final ByteArrayOutputStream record = new ByteArrayOutputStream();
   private volatile boolean recording;
 
-  private SlowLink(int target, long bytesPerSecond) throws IOException {
+  private SlowLink(int target, long bytesPerSecond, int bufferBytes) throws IOException {
+    this.bufferBytes = bufferBytes;
     this.target = target;
     this.bytesPerSecond = bytesPerSecond;
     this.listener = new ServerSocket();
-    listener.setReceiveBufferSize(BUFFER_BYTES);
+    listener.setReceiveBufferSize(bufferBytes);
     listener.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
   }
 
   /** Starts a proxy to the server at this port. */
   public static SlowLink to(int port, long bytesPerSecond) {
+    return to(port, bytesPerSecond, BUFFER_BYTES);
+  }
+
+  /**
+   * The same with other buffers. A fast link needs large ones, or the proxy's CPU time limits it.
+   */
+  public static SlowLink to(int port, long bytesPerSecond, int bufferBytes) {
     try {
-      SlowLink link = new SlowLink(port, bytesPerSecond);
+      SlowLink link = new SlowLink(port, bytesPerSecond, bufferBytes);
       Thread.ofPlatform().daemon().name("slow-link").start(link::accept);
       return link;
     } catch (IOException e) {
@@ -151,8 +160,8 @@ public final class SlowLink implements AutoCloseable {
         Socket server = new Socket();
         sockets.add(client);
         sockets.add(server);
-        server.setReceiveBufferSize(BUFFER_BYTES);
-        client.setSendBufferSize(BUFFER_BYTES);
+        server.setReceiveBufferSize(bufferBytes);
+        client.setSendBufferSize(bufferBytes);
         server.setTcpNoDelay(true);
         client.setTcpNoDelay(true);
         server.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), target));
@@ -169,7 +178,7 @@ public final class SlowLink implements AutoCloseable {
     try {
       InputStream in = from.getInputStream();
       OutputStream out = to.getOutputStream();
-      byte[] buffer = new byte[BUFFER_BYTES];
+      byte[] buffer = new byte[bufferBytes];
       long slice = System.nanoTime();
       long left = Long.MAX_VALUE;
       while (true) {
