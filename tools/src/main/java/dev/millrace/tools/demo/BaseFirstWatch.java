@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Owned by: one thread.
  */
-record BaseFirstWatch(Screen screen, RespConnection toReplica, Demo.Sizes sizes) {
+record BaseFirstWatch(Screen screen, RespConnection toReplica) {
   private static final int POLL_MILLIS = 10;
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(120);
 
@@ -46,11 +46,9 @@ record BaseFirstWatch(Screen screen, RespConnection toReplica, Demo.Sizes sizes)
           && info.number("master_sync_read_bytes") > read) {
         read = info.number("master_sync_read_bytes");
         deadline = System.nanoTime() + TIMEOUT_NANOS;
-        // A base that is still being written has no size yet.
-        long total = info.number("master_sync_total_bytes");
-        total = total > 0 ? total : sizes.datasetBytes();
-        screen.progress(
-            Math.min(read, total - 1), total, format(ROOT, "%.1f MB received", read / 1e6));
+        // The size of a base that is still being written is an estimate.
+        long total = Math.max(read + 1, info.number("master_sync_total_bytes"));
+        screen.progress(read, total, format(ROOT, "%.1f MB received", read / 1e6));
       } else if (System.nanoTime() > deadline) {
         throw new IOException("the replica did not become current in time");
       }

@@ -421,7 +421,7 @@ final class Demo {
       long linked = awaitLink(toSource);
       load.recordInto(busy);
       if (program.takesBaseFirst()) {
-        timing = new BaseFirstWatch(screen, toReplica, sizes).run(toSource, returned, linked);
+        timing = new BaseFirstWatch(screen, toReplica).run(toSource, returned, linked);
       } else {
         long bytes = watch(toSource, toReplica, outage.offset(), linked) - outage.offset();
         long caughtUp = System.nanoTime();
