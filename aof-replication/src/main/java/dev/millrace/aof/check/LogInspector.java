@@ -10,6 +10,7 @@ import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.CutName;
+import dev.millrace.aof.format.GapName;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.OffsetTime;
 import dev.millrace.aof.format.SegmentName;
@@ -30,6 +31,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -111,10 +113,54 @@ public final class LogInspector {
   public record SegmentReport(
       SegmentInfo segment, long firstMillis, long lastMillis, int checkpoints) {}
 
+  /**
+   * The stream as the directory held it at one moment, in order of offset.
+   *
+   * @param gaps the ranges that a {@link GapName} marks, and that no segment holds
+   */
+  public record Layout(List<SegmentReport> segments, List<OffsetRange> gaps) {}
+
+  public Layout layout() throws IOException {
+    LogFiles files = settledFiles();
+    List<SegmentReport> segments = reportsOf(files.allSegments());
+    List<OffsetRange> stored = segments.stream().map(each -> each.segment().range()).toList();
+    List<OffsetRange> gaps = new ArrayList<>();
+    for (GapName marker : files.gaps().reversed()) {
+      long start = marker.startOffset();
+      // A crash may leave a marker within the segments, or after them.
+      if (stored.stream().noneMatch(range -> range.start() <= start && start < range.end())) {
+        Stream.concat(stored.stream(), gaps.stream())
+            .mapToLong(OffsetRange::start)
+            .filter(next -> next > start)
+            .min()
+            .ifPresent(end -> gaps.addFirst(new OffsetRange(start, end)));
+      }
+    }
+    return new Layout(segments, gaps);
+  }
+
+  /**
+   * A listing is not atomic, so one may show a gap without its marker while a server changes it.
+   */
+  private LogFiles settledFiles() throws IOException {
+    LogFiles files = LogFiles.list(store);
+    while (true) {
+      LogFiles again = LogFiles.list(store);
+      if (again.gaps().equals(files.gaps())
+          && (again.gaps().isEmpty() || again.allSegments().equals(files.allSegments()))) {
+        return again;
+      }
+      files = again;
+    }
+  }
+
   /** All segments in order of offset. */
   public List<SegmentReport> segments() throws IOException {
+    return layout().segments();
+  }
+
+  private List<SegmentReport> reportsOf(List<SegmentName> names) throws IOException {
     LedgerState state = LedgerState.of(records);
-    List<SegmentName> names = LogFiles.list(store).allSegments();
     List<SegmentReport> reports = new ArrayList<>();
     for (int i = 0; i < names.size(); i++) {
       SegmentName name = names.get(i);
@@ -122,8 +168,11 @@ public final class LogInspector {
       try {
         extent = extentOf(names, i);
       } catch (NoSuchFileException deleted) {
-        // Retention deletes the oldest first, so those before it are gone too.
-        reports.clear();
+        // Retention deletes the oldest first, so those before it are gone too. But a new gap
+        // replaces only the empty segment at its start.
+        if (!store.exists(new GapName(name.startOffset()).fileName())) {
+          reports.clear();
+        }
         continue;
       }
       OffsetRange range = new OffsetRange(name.startOffset(), extent.end());
@@ -190,7 +239,7 @@ public final class LogInspector {
 
   /**
    * Verifies the manifest and every checksum. Also checks that the segments consist of complete
-   * commands, and have no gaps or overlaps (law L2). Returns the findings in offset order.
+   * commands, and have no unmarked gaps or overlaps (law L2). Returns the findings in offset order.
    */
   public List<Finding> verify() throws IOException {
     return verify(() -> {});
@@ -199,7 +248,7 @@ public final class LogInspector {
   /** As {@link #verify()}, with a call after each segment. */
   public List<Finding> verify(Runnable progress) throws IOException {
     List<Finding> findings = new ArrayList<>();
-    LogFiles files = LogFiles.list(store);
+    LogFiles files = settledFiles();
     Manifest manifest = verifyManifest(findings);
     LedgerState state = LedgerState.of(records);
     List<SegmentName> torn =
@@ -209,7 +258,7 @@ public final class LogInspector {
     Extent before = null;
     for (int i = 0; i < segments.size(); i++) {
       SegmentName name = segments.get(i);
-      if (before != null && before.end() != name.startOffset()) {
+      if (before != null && !leadsTo(before.end(), name, files)) {
         String gap =
             "ends at " + before.end() + " but the next segment starts at " + name.startOffset();
         long at = Math.min(before.end(), name.startOffset());
@@ -243,6 +292,11 @@ public final class LogInspector {
       }
     }
     return findings;
+  }
+
+  private static boolean leadsTo(long end, SegmentName next, LogFiles files) {
+    return end == next.startOffset()
+        || (end < next.startOffset() && files.gaps().contains(new GapName(end)));
   }
 
   /** Returns the manifest, or null if it is missing or cannot be read. */

@@ -6,6 +6,7 @@ import dev.millrace.aof.directory.SegmentFiles;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.GapName;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.StreamScanner;
@@ -62,15 +63,21 @@ public final class LogTruncation {
     }
     LogFiles files = LogFiles.list(store);
     Manifest manifest = Manifest.read(store, options.name());
-    BaseName base = manifest == null ? null : manifest.base();
+    // Without a manifest, a start loads the newest base.
+    BaseName base =
+        manifest != null
+            ? manifest.base()
+            : files.bases().isEmpty() ? null : files.bases().getLast();
     if (base != null && base.offset() > offset) {
       throw new IllegalArgumentException("the base is after offset " + offset + ": " + base);
     }
     SegmentName lost = new SegmentName(offset);
-    if (manifest != null
-        && !files.allSegments().contains(lost)
-        && manifest.segments().stream().anyMatch(entry -> entry.segment().equals(lost))) {
-      // The AOF is to end where a missing segment began.
+    boolean isListed =
+        manifest != null
+            && manifest.segments().stream().anyMatch(entry -> entry.segment().equals(lost));
+    if ((isListed || files.gaps().contains(new GapName(offset)))
+        && !files.allSegments().contains(lost)) {
+      // The AOF is to end where a missing segment or a gap began.
       store.create(lost.fileName()).close();
       files = LogFiles.list(store);
     }

@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
  * @param missing the segments that are in the manifest but have no file
  * @param empty the segments whose files have no data. They count as lost only if the segment before
  *     them is incomplete
+ * @param from the offset of the base, or 0
  */
-public record LostTail(List<SegmentName> missing, List<SegmentName> empty) {
+public record LostTail(List<SegmentName> missing, List<SegmentName> empty, long from) {
   public static LostTail of(
       SegmentStore store, LogFiles files, @Nullable Manifest listed, @Nullable BaseName base)
       throws IOException {
@@ -46,7 +47,7 @@ public record LostTail(List<SegmentName> missing, List<SegmentName> empty) {
         }
       }
     }
-    return new LostTail(missing, empty);
+    return new LostTail(missing, empty, from);
   }
 
   @Override
@@ -71,7 +72,8 @@ public record LostTail(List<SegmentName> missing, List<SegmentName> empty) {
     long lostFrom = first().startOffset();
     List<SegmentName> before =
         LogFiles.list(store).segments().stream().filter(n -> n.startOffset() < lostFrom).toList();
-    return before.isEmpty()
+    // A gap may precede the base.
+    return before.isEmpty() || lostFrom == from
         ? lostFrom
         : LogTruncation.wholeCommandsEnd(store, before.getLast(), scanner, lostFrom);
   }
