@@ -71,8 +71,13 @@ class SegmentImportTest {
   }
 
   private void fetchOne(SegmentImport target, int checksumError) throws IOException {
+    fetchOne(master.log, target, checksumError);
+  }
+
+  static void fetchOne(SegmentedLog source, SegmentImport target, int checksumError)
+      throws IOException {
     try (SegmentExport export =
-        Check.present(master.log.openExport(target.gapStart(), target.end()), "an export")) {
+        Check.present(source.openExport(target.gapStart(), target.end()), "an export")) {
       long read;
       do {
         read = export.verifyStep();

@@ -116,6 +116,11 @@ public final class LedgerState {
     return sealed.get(segment);
   }
 
+  /** The first sealed segment that begins at or after an offset, or null. */
+  public LedgerRecord.@Nullable Sealed firstSealedFrom(long offset) {
+    return sealed.tailMap(offset).values().stream().findFirst().orElse(null);
+  }
+
   public LedgerRecord.@Nullable BaseAdopted base(long offset) {
     return bases.get(offset);
   }

@@ -4,6 +4,7 @@ import dev.millrace.aof.core.BaseInfo;
 import dev.millrace.aof.core.LogOptions;
 import dev.millrace.aof.core.Segment;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -91,6 +92,7 @@ final class RestoreBases {
       long count = Math.clamp(budgetBytes / Math.max(1, base.bytes()), 1, COUNT_MAX);
       boolean isApart =
           kept == null
+              || hasGap(segments, kept.offset(), base.offset())
               || Retention.storedBytes(segments, kept.offset(), base.offset()) > heldBytes / count;
       if (isApart && base.offset() >= first && base.bytes() <= leftBytes) {
         kept = base;
@@ -100,5 +102,11 @@ final class RestoreBases {
       }
     }
     return surplus;
+  }
+
+  /** A restore cannot cross a gap, so the base after one has no substitute. */
+  private static boolean hasGap(Segment[] segments, long from, long to) {
+    return Arrays.stream(segments)
+        .anyMatch(each -> each.isGap() && from <= each.start() && each.start() < to);
   }
 }

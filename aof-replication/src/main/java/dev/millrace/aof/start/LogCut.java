@@ -54,6 +54,11 @@ public final class LogCut implements AutoCloseable {
     this.compression = compression;
     this.checks = checks;
     this.store = log.store();
+    if (!log.gaps().isEmpty()
+        && log.bases().stream().allMatch(base -> base.offset() > fork.offset())) {
+      throw new IOException(
+          "a gap in the AOF separates offset " + fork.offset() + " from any base");
+    }
     Segment last = log.requireSegmentAt(fork.offset());
     long end = log.writtenOffset();
     this.segment = last.name();

@@ -536,8 +536,14 @@ public final class LogRecovery {
 
   private Segment older(SegmentChain.Link link, long now) throws IOException {
     if (link.isGap()) {
+      // If each start made a gap new, it would keep all later segments beyond the retention time.
+      LedgerRecord.Sealed next = state.firstSealedFrom(link.end());
+      long ageMillis = next == null ? 0 : Math.max(0, now - next.millis());
       return Segment.gap(
-          link.name().startOffset(), link.end(), now, options.environment().monotonicMillis());
+          link.name().startOffset(),
+          link.end(),
+          now - ageMillis,
+          options.environment().monotonicMillis() - ageMillis);
     }
     CompressedIndex index = compressed.older().get(link.name());
     return index == null
