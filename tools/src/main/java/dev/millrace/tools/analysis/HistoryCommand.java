@@ -137,7 +137,7 @@ public final class HistoryCommand implements Callable<Integer> {
   private void reportWriters(StreamRange range) throws IOException {
     for (long offset : List.of(range.from(), range.to())) {
       RestorePoint point =
-          RestorePoint.verified(range.branch(), Math.max(offset, range.branch().start()), null);
+          RestorePoint.verified(range.branch(), range.branch().restorableFrom(offset), null);
       try (PastKeys past = point.load(new KeySelection(null, names))) {
         past.writers()
             .forEach(writer ->

@@ -140,6 +140,14 @@ final class Period {
     } catch (IOException e) {
       holes.found(e);
     }
+    range
+        .gaps()
+        .forEach(gap ->
+            notes.accept(
+                branch.address()
+                    + ": "
+                    + Branch.describe(gap)
+                    + ", so their writes are not included"));
     Stream.concat(branch.problems().stream(), branch.warnings().stream())
         .forEach(note -> notes.accept(branch.address() + ": " + note));
     if ((first.kind != Kind.OPEN && from < own)

@@ -62,7 +62,8 @@ public final class TopCommand implements Callable<Integer> {
           LiveFiles.retrying(
               () -> period.rangesIn(location.timelines(), notes::add, Period.Holes.FAIL));
       WriteCounts counts = new WriteCounts();
-      counts.add(wanted.stream().filter(range -> !range.isEmpty()).toList(), report::progress);
+      counts.add(
+          wanted.stream().flatMap(range -> range.runs().stream()).toList(), report::progress);
       List<StreamRange> ranges = counts.counted;
       for (StreamRange range : counts.skipped) {
         notes.add(range.branch().address() + ": " + LiveFiles.skipped(range.from(), range.to()));

@@ -5,6 +5,7 @@ import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.read.ReplayTarget;
+import dev.millrace.backlog.OffsetRange;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.snapshot.RdbReader;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A read-only view of one linear replication history: a server's AOF, or the part of a backup
@@ -90,6 +92,58 @@ public abstract class Branch {
 
   /** The segments, oldest first. */
   public abstract List<Segment> segments();
+
+  /**
+   * The parts of the stream that a replica has missed and not fetched, oldest first. They are not
+   * corruption. An empty one of the {@link #segments} lies at the start of each.
+   */
+  public List<OffsetRange> gaps() {
+    return List.of();
+  }
+
+  /** The newest of the {@link #gaps} that begins before an offset, or null. */
+  public @Nullable OffsetRange gapBefore(long offset) {
+    return gaps().reversed().stream().filter(gap -> gap.start() < offset).findFirst().orElse(null);
+  }
+
+  /** Whether one segment ends where the next begins, or at a gap that leads there. */
+  public boolean joins(long end, long nextStart) {
+    return end == nextStart
+        || gaps().stream().anyMatch(gap -> gap.start() == end && gap.end() == nextStart);
+  }
+
+  /** The first offset from this one on that has a base, and no gap since that base. */
+  public long restorableFrom(long offset) {
+    OffsetRange gap = gapBefore(offset);
+    return Math.max(offset, gap == null ? start() : baseAfter(gap));
+  }
+
+  private long baseAfter(OffsetRange gap) {
+    return bases().stream()
+        .mapToLong(Base::offset)
+        .filter(offset -> offset >= gap.end())
+        .findFirst()
+        .orElse(gap.end());
+  }
+
+  /** Names one of the {@link #gaps} and its cause, for a message. */
+  public static String describe(OffsetRange gap) {
+    return "offsets %d to %d are a gap: this replica loaded its master's base first, and has not fetched them"
+        .formatted(gap.start(), gap.end());
+  }
+
+  /** The error for a time or an offset in a gap, or between a gap and the next base. */
+  public IOException inGap(String wanted, OffsetRange gap) {
+    boolean isStartRestorable = restorableFrom(gap.start()) == gap.start();
+    return new IOException(
+        "%s needs writes that %s lacks, because %s. Wait until its INFO shows repl_skip_state:none, use the master's AOF or a backup, or choose %san offset from %d on"
+            .formatted(
+                wanted,
+                address(),
+                describe(gap),
+                isStartRestorable ? "offset " + gap.start() + " or " : "",
+                baseAfter(gap)));
+  }
 
   /** The bases, oldest first. */
   public abstract List<Base> bases();
@@ -226,7 +280,7 @@ public abstract class Branch {
     List<Segment> segments = segments();
     for (int i = 1; i < segments.size(); i++) {
       if (segments.get(i).start() > start()
-          && segments.get(i - 1).end() != segments.get(i).start()) {
+          && !joins(segments.get(i - 1).end(), segments.get(i).start())) {
         problems.add(holeAfter(segments.get(i - 1)));
       }
     }

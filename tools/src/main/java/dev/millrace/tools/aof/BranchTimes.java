@@ -5,6 +5,7 @@ import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.format.TimeSearch;
 import dev.millrace.aof.format.TimeSearch.Crossing;
 import dev.millrace.aof.format.TimeSpan;
+import dev.millrace.backlog.OffsetRange;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -226,11 +227,19 @@ public final class BranchTimes {
    * @throws IOException if the offset at that time is unknown
    */
   TimeMark at(long millis, Crossing crossing, boolean isNewest) throws IOException {
+    OffsetRange gap = branch.gapBefore(crossing.offset());
+    if (gap != null && branch.restorableFrom(crossing.offset()) > crossing.offset()) {
+      throw branch.inGap(Moment.of(millis), gap);
+    }
+    boolean endsAtGap = endsAtGap(millis, crossing);
     TimeMark before = crossing.offset() < branch.start() ? null : crossing.before();
     TimeMark next = crossing.next();
     if (next != null) {
       if (before == null) {
         throw branch.tooEarly(Moment.of(millis));
+      }
+      if (endsAtGap) {
+        return before;
       }
       requireKnown(millis, before, next);
       return before.offset() == next.offset()
@@ -289,8 +298,29 @@ public final class BranchTimes {
     if (next == null) {
       return before.millis() < millis ? Long.MAX_VALUE : before.offset();
     }
-    requireKnown(millis, before, next);
+    if (!endsAtGap(millis, crossing)) {
+      requireKnown(millis, before, next);
+    }
     return before.offset();
+  }
+
+  /**
+   * Whether the time is in the second of the last timestamp before one of {@link Branch#gaps}. That
+   * was the end of the AOF, and stays usable.
+   *
+   * @throws IOException if the time is later, and may be in the gap
+   */
+  private boolean endsAtGap(long millis, Crossing crossing) throws IOException {
+    TimeMark before = crossing.before();
+    TimeMark next = crossing.next();
+    OffsetRange gap = next == null ? null : branch.gapBefore(next.offset());
+    if (before == null || gap == null || gap.end() <= before.offset()) {
+      return false;
+    }
+    if (before.offset() > gap.start() || millis / 1000 > before.millis() / 1000) {
+      throw branch.inGap(Moment.of(millis), gap);
+    }
+    return true;
   }
 
   private void requireKnown(long millis, TimeMark before, TimeMark following) throws IOException {

@@ -19,6 +19,7 @@ import dev.millrace.aof.integrity.SuspectCommands;
 import dev.millrace.aof.ledger.LedgerState;
 import dev.millrace.aof.ledger.RetentionLimit;
 import dev.millrace.aof.read.ReplayTarget;
+import dev.millrace.backlog.OffsetRange;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.recovery.UnitScanner;
@@ -28,6 +29,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -55,6 +57,7 @@ public final class DirectoryBranch extends Branch {
   private final List<String> warnings = new ArrayList<>();
   private final SortedSet<Long> suspectOffsets = new ConcurrentSkipListSet<>();
   private Map<Long, List<Checksum>> ledgerChecksums = Map.of();
+  private List<OffsetRange> gaps = List.of();
   private boolean beganEmpty;
   private long identity;
   private long divergenceOffset;
@@ -93,10 +96,7 @@ public final class DirectoryBranch extends Branch {
     for (BaseInfo base : inspector.bases()) {
       addBase(base);
     }
-    for (LogInspector.SegmentReport report : inspector.segments()) {
-      segments.add(
-          new Segment(report.segment().range().start(), report.segment().range().end(), ""));
-    }
+    readLayout(inspector.layout());
     if (segments.isEmpty()) {
       missingEnd = "it has no segment";
     }
@@ -127,6 +127,22 @@ public final class DirectoryBranch extends Branch {
     if (history != null) {
       ids.put(start(), history.psyncId(end()));
     }
+  }
+
+  private void readLayout(LogInspector.Layout layout) {
+    for (LogInspector.SegmentReport report : layout.segments()) {
+      segments.add(
+          new Segment(report.segment().range().start(), report.segment().range().end(), ""));
+    }
+    gaps = layout.gaps();
+    for (OffsetRange gap : gaps) {
+      // The server has deleted this file, but a restore from a base there needs a segment.
+      Segment empty = new Segment(gap.start(), gap.start(), "");
+      if (!segments.contains(empty)) {
+        segments.add(empty);
+      }
+    }
+    segments.sort(Comparator.comparingLong(Segment::start));
   }
 
   private void readIndexes(List<String> names) throws IOException {
@@ -238,6 +254,11 @@ public final class DirectoryBranch extends Branch {
   @Override
   public List<Segment> segments() {
     return segments;
+  }
+
+  @Override
+  public List<OffsetRange> gaps() {
+    return gaps;
   }
 
   @Override

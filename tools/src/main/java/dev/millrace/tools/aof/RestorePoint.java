@@ -3,6 +3,7 @@ package dev.millrace.tools.aof;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.read.ReplayTarget;
+import dev.millrace.backlog.OffsetRange;
 import dev.millrace.engine.offline.KeySelection;
 import dev.millrace.engine.offline.PastKeys;
 import dev.millrace.engine.offline.PastStream;
@@ -93,13 +94,14 @@ public record RestorePoint(
   }
 
   /**
-   * Returns the newest base at or before the offset that passes verification, or null if the stream
-   * is known to start from an empty dataset.
+   * Returns the newest base at or before the offset that passes verification and that no gap
+   * separates from it, or null if the stream is known to start from an empty dataset.
    */
   private static Branch.@Nullable Base intactBase(Branch branch, long offset) throws IOException {
+    OffsetRange gap = branch.gapBefore(offset);
     IOException problem = null;
     for (Branch.Base base : branch.bases().reversed()) {
-      if (base.offset() <= offset) {
+      if (base.offset() <= offset && (gap == null || base.offset() >= gap.end())) {
         try (Work _ = Work.begin("verifying the base", 0)) {
           branch.verify(base);
           return base;
@@ -107,6 +109,9 @@ public record RestorePoint(
           problem = problem == null ? e : problem;
         }
       }
+    }
+    if (gap != null) {
+      throw problem == null ? branch.inGap("offset " + offset, gap) : problem;
     }
     if (branch.startsEmpty() && offset >= 0) {
       return null;

@@ -1,6 +1,7 @@
 package dev.millrace.tools.aof;
 
 import dev.millrace.aof.files.FileErrors;
+import dev.millrace.backlog.OffsetRange;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.offline.StreamWrites;
@@ -8,6 +9,7 @@ import dev.millrace.engine.recovery.RdbAux;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongConsumer;
 
@@ -35,11 +37,32 @@ public record StreamRange(Branch branch, long from, long to) {
     return from >= to;
   }
 
-  /** Throws if any part of the range is missing. */
+  /** The {@link Branch#gaps} that overlap this range. */
+  public List<OffsetRange> gaps() {
+    return branch.gaps().stream()
+        .filter(gap -> Math.max(from, gap.start()) < Math.min(to, gap.end()))
+        .toList();
+  }
+
+  /** The parts of this range between its {@link #gaps}; none is empty. */
+  public List<StreamRange> runs() {
+    List<StreamRange> runs = new ArrayList<>();
+    long start = from;
+    for (OffsetRange gap : gaps()) {
+      runs.add(new StreamRange(branch, start, gap.start()));
+      start = gap.end();
+    }
+    runs.add(new StreamRange(branch, start, to));
+    runs.removeIf(StreamRange::isEmpty);
+    return runs;
+  }
+
+  /** Throws if any part of the range is missing, apart from its {@link #gaps}. */
   public void requireComplete() throws IOException {
     List<Branch.Segment> all = branch.segments();
     for (int i = 1; i < all.size(); i++) {
-      if (Math.max(from, all.get(i - 1).end()) < Math.min(to, all.get(i).start())) {
+      if (Math.max(from, all.get(i - 1).end()) < Math.min(to, all.get(i).start())
+          && !branch.joins(all.get(i - 1).end(), all.get(i).start())) {
         throw new IOException(
             branch.address() + " is incomplete: " + Branch.holeAfter(all.get(i - 1)));
       }
@@ -61,8 +84,8 @@ public record StreamRange(Branch branch, long from, long to) {
   }
 
   /**
-   * Verifies and decodes the range. Returns the number of the database that is selected at the end
-   * of the range.
+   * Verifies and decodes the range, which must have no gap. Returns the number of the database that
+   * is selected at the end of the range.
    *
    * @param progress receives the size of each chunk read
    */

@@ -1,6 +1,7 @@
 package dev.millrace.tools.backup;
 
 import dev.millrace.aof.format.TimeMark;
+import dev.millrace.backlog.OffsetRange;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.LiveFiles;
@@ -62,6 +63,14 @@ final class BackupCopy {
       Branch branch = branches.get(i);
       if (!branch.problems().isEmpty()) {
         throw new IOException(branch.address() + " is incomplete: " + branch.problems().getFirst());
+      }
+      OffsetRange gap = branch.gapBefore(branch.end());
+      if (gap != null && gap.end() > branch.start()) {
+        throw new IOException(
+            branch.address()
+                + " cannot be copied, because "
+                + Branch.describe(gap)
+                + ". Wait until its INFO shows repl_skip_state:none, or run `millrace backup` against the server");
       }
       if (branch.ids().isEmpty()
           || branch.bases().isEmpty()

@@ -193,6 +193,7 @@ public final class StatusCommand implements Callable<Integer> {
               + branch.bases().size()
               + "  "
               + branch.address());
+      branch.gaps().forEach(gap -> lines.add("note    " + Branch.describe(gap)));
       Set<String> errors = new LinkedHashSet<>(branch.problems());
       try {
         for (BranchTimes.Gap gap : branch.times().gaps()) {

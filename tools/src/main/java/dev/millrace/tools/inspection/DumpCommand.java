@@ -3,6 +3,7 @@ package dev.millrace.tools.inspection;
 import static java.nio.channels.FileChannel.MapMode.READ_ONLY;
 
 import dev.millrace.aof.format.CutName;
+import dev.millrace.backlog.OffsetRange;
 import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.CommandText;
 import dev.millrace.tools.aof.DirectoryBranch;
@@ -126,6 +127,13 @@ final class DumpCommand implements Callable<Integer> {
           }
         }
       }
+      for (OffsetRange gap : branch.gaps()) {
+        if (gap.start() == segment.start() && gap.end() > from) {
+          checkContiguous(gap.start());
+          out.println("# " + Branch.describe(gap));
+          previousEnd = gap.end();
+        }
+      }
       if (!segment.problem().isEmpty()
           && segment.end() >= from
           && segment.end() < Math.min(to, branch.end())) {
@@ -137,14 +145,18 @@ final class DumpCommand implements Callable<Integer> {
     }
   }
 
+  private void checkContiguous(long start) {
+    if (previousEnd >= 0 && previousEnd != start) {
+      out.println("# " + previousEnd + ": the stream has a gap up to " + start);
+      corrupt = true;
+    }
+  }
+
   private void dump(String file, long segmentStart, MemorySegment bytes, CommandText text) {
     if (segmentStart >= to || segmentStart + bytes.byteSize() <= from || corrupt) {
       return;
     }
-    if (previousEnd >= 0 && previousEnd != segmentStart) {
-      out.println("# " + previousEnd + ": the stream has a gap up to " + segmentStart);
-      corrupt = true;
-    }
+    checkContiguous(segmentStart);
     previousEnd = segmentStart + bytes.byteSize();
     out.println("# " + file);
     StreamCursor command = new StreamCursor(bytes);

@@ -110,9 +110,11 @@ final class InspectCommand implements Callable<Integer> {
     LogDirectory log = branch.log();
     LogDirectory.LedgerContents ledger = log.readLedger();
     LogInspector inspector = log.inspector(ledger);
-    List<LogInspector.SegmentReport> segments = inspector.segments();
+    LogInspector.Layout layout = inspector.layout();
+    List<LogInspector.SegmentReport> segments = layout.segments();
     out.println("AOF       " + log.path());
     printStream(segments);
+    layout.gaps().forEach(gap -> out.println("Gap       " + Branch.describe(gap)));
     out.println("Manifest  " + manifest(log, inspector));
     printLedger(ledger);
     printRestorable(branch);
@@ -135,7 +137,7 @@ final class InspectCommand implements Callable<Integer> {
             + ", "
             + to
             + "): "
-            + (to - from)
+            + segments.stream().mapToLong(s -> s.segment().range().lengthBytes()).sum()
             + " bytes, segments: "
             + segments.size());
     long storedBytes = segments.stream().mapToLong(s -> s.segment().storedBytes()).sum();

@@ -5,6 +5,7 @@ import dev.millrace.aof.files.DirectoryLock;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.ShellWord;
 import dev.millrace.backlog.Environment;
+import dev.millrace.backlog.OffsetRange;
 import dev.millrace.engine.recovery.UnitScanner;
 import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.DirectoryBranch;
@@ -123,6 +124,11 @@ final class TruncateCommand implements Callable<Integer> {
   private int truncate(LogDirectory log, long before, long offset) throws IOException {
     if (offset > before) {
       throw new IOException("the AOF ends at offset " + before + ", before " + offset);
+    }
+    Branch branch = new DirectoryBranch(log);
+    OffsetRange gap = branch.gapBefore(offset);
+    if (gap != null && branch.restorableFrom(offset) > offset) {
+      throw branch.inGap("nothing was discarded: offset " + offset, gap);
     }
     Manifest manifest = log.manifest();
     if (manifest != null && manifest.base() != null && manifest.base().offset() > offset) {

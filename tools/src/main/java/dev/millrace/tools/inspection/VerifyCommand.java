@@ -134,7 +134,8 @@ final class VerifyCommand implements Callable<Integer> {
   private int verify(LogDirectory log) throws IOException {
     LogDirectory.LedgerContents ledger = log.readLedger();
     LogInspector inspector = log.inspector(ledger);
-    List<SegmentReport> segments = inspector.segments();
+    LogInspector.Layout layout = inspector.layout();
+    List<SegmentReport> segments = layout.segments();
     List<BaseInfo> bases = inspector.bases();
     out.println("AOF  " + log.path());
     if (!ledger.error().isEmpty()) {
@@ -160,6 +161,7 @@ final class VerifyCommand implements Callable<Integer> {
         printDeleted(String.valueOf(base.path().getFileName()));
       }
     }
+    layout.gaps().forEach(gap -> out.println("NOTE     " + Branch.describe(gap)));
     findings.sort(Comparator.comparingLong(Finding::offset));
     for (Finding finding : findings) {
       out.println(
