@@ -8,10 +8,10 @@ import dev.millrace.engine.cluster.state.OpenSlots;
 import dev.millrace.engine.cluster.state.SlotTable;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.generic.SlotDeletion;
+import dev.millrace.engine.plugin.Attachments;
 import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.plugin.TaggedPing;
 import dev.millrace.engine.replication.LinkStatus;
-import dev.millrace.engine.replication.Replica;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
@@ -44,13 +44,14 @@ public final class OpenSlotsFeed {
   /** The slots announced to replicas as MIGRATING or IMPORTING. */
   private final BitSet announced = new BitSet();
 
-  private List<Replica> informed = List.of();
+  private final Attachments attachments;
   private boolean everAnnounced;
   private boolean sending;
 
   public OpenSlotsFeed(Cluster cluster, PluginContext server) {
     this.cluster = cluster;
     this.server = server;
+    this.attachments = new Attachments(server.replication());
   }
 
   /** Called when CLUSTER SETSLOT has changed a slot on this master. */
@@ -61,24 +62,21 @@ public final class OpenSlotsFeed {
   }
 
   /**
-   * Resends all MIGRATING and IMPORTING states when a new replica comes online, because an RDB does
-   * not contain them.
+   * Resends all MIGRATING and IMPORTING states to a new replica, because an RDB does not contain
+   * them.
    */
   public void tick() {
     LinkStatus link = server.role().link();
     if (link != null) {
       noteFullSync(link);
     }
-    List<Replica> online =
-        server.replication().replicas().attached().stream()
-            .filter(replica -> replica.state() == Replica.State.ONLINE)
-            .toList();
     if (link != null || server.clients().pauses().holdsWrites()) {
-      informed = informed.stream().filter(online::contains).toList();
+
       return;
     }
-    if (!informed.containsAll(online)) {
-      if (everAnnounced) {
+    if (attachments.hasNew()) {
+      // A slot may have been closed in the replica's gap, before this node restarted or took over.
+      if (everAnnounced || attachments.hasSentBaseFirst()) {
         send(ALL_STABLE);
       }
       announced.clear();
@@ -86,7 +84,7 @@ public final class OpenSlotsFeed {
         announce(slot);
       }
     }
-    informed = online;
+
     // The answer to a request closes a slot without a command.
     announced.stream()
         .filter(slot -> !cluster.slots().isOpen(slot))
