@@ -165,6 +165,12 @@ final class ChangeLog implements AutoCloseable {
     }
   }
 
+  /** Call when the AOF has grown backwards, because it may now hold a SELECT that was missing. */
+  void forgetSeekPoints() {
+    seekPoints.clear();
+    seekPointsByAge.clear();
+  }
+
   private void begin(long at, SeekPoint point) throws IOException {
     pause();
     decoder.restart();

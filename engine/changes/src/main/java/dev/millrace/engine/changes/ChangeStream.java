@@ -3,6 +3,7 @@ package dev.millrace.engine.changes;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.DivergencePoint;
 import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.engine.changes.Gap.AwaitedException;
 import dev.millrace.engine.changes.Snapshots.NotReadyException;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.memory.Memory;
@@ -14,9 +15,11 @@ import dev.millrace.engine.value.stream.StreamType;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,11 +54,20 @@ final class ChangeStream implements AutoCloseable {
   private final Groups groups;
   private final QuietRanges quiet;
   private final Snapshots snapshots;
+  private final Gap gap;
   private @Nullable Preparation latest;
 
+  // As of the last call of followFetch.
+  private long heldFrom;
+  private long fetchedUpTo;
+
+  /** The first offset from which a consumer group has yet to read or acknowledge changes. */
+  record Need(String group, long offset) {}
+
   /** Creates the change stream of an AOF. Clients read it under the key {@code name}. */
-  ChangeStream(PluginContext server, SegmentedLog log, byte[] name) throws IOException {
+  ChangeStream(PluginContext server, SegmentedLog log, Gap gap, byte[] name) throws IOException {
     this.log = log;
+    this.gap = gap;
     this.name = name;
     tags = new HistoryTags(log.history());
     times = new ChangeTimes(log, server.machine().environment());
@@ -77,8 +89,8 @@ final class ChangeStream implements AutoCloseable {
             type,
             this::stream);
     groups = new Groups(type.groups(), this::stream);
-    quiet = new QuietRanges(log, probe);
-    snapshots = new Snapshots(server, log);
+    quiet = new QuietRanges(log, probe, gap);
+    snapshots = new Snapshots(server, log, gap);
   }
 
   private Database database() {
@@ -190,7 +202,7 @@ final class ChangeStream implements AutoCloseable {
     DivergencePoint shared =
         DivergencePoint.of(
             former.tags.history(), Long.MAX_VALUE, tags.history(), log.writtenOffset());
-    if (validUpTo(state.history()) < 0 && shared != null && shared.offset() >= log.held().start()) {
+    if (validUpTo(state.history()) < 0 && shared != null && shared.offset() >= log.oldestOffset()) {
       load(state);
       adoptOwn(state, shared.offset());
     } else {
@@ -253,7 +265,7 @@ final class ChangeStream implements AutoCloseable {
   private void replay(List<byte[]> command) throws IOException {
     try {
       execute(2, command, tags, 0).discardChain();
-    } catch (RefusedException | NotReadyException e) {
+    } catch (RefusedException | NotReadyException | AwaitedException e) {
       LOG.warn("Cannot repeat an XACK from before the restart, so its entries stay pending", e);
     }
   }
@@ -273,28 +285,52 @@ final class ChangeStream implements AutoCloseable {
    * @param offset the replication offset when the command arrived
    */
   ReplyBuffer execute(int protocol, List<byte[]> arguments, HistoryTags history, long offset)
-      throws IOException, RefusedException, NotReadyException {
-    boolean done = false;
+      throws IOException, RefusedException, NotReadyException, AwaitedException {
+    followFetch();
+    boolean isIntact = false;
     try {
       ReplyBuffer reply;
       if (StreamArguments.at(arguments, 0).equals("xinfo")
           && StreamArguments.at(arguments, 1).equals("groups")) {
         reply = describeGroups(protocol);
       } else {
-        Preparation.Parts parts = new Preparation.Parts(log, layout, groups, quiet, snapshots);
+        Preparation.Parts parts = new Preparation.Parts(log, layout, groups, quiet, snapshots, gap);
         long end = Math.max(offset, log.writtenOffset());
         latest = new Preparation(parts, history, end, arguments);
-        reply = dataset.execute(protocol, latest.run());
+        List<byte[]> command = latest.run();
+        // A base may have come first meanwhile.
+        gap.await(heldFrom);
+        reply = dataset.execute(protocol, command);
       }
-      done = true;
+      isIntact = true;
       return reply;
+    } catch (AwaitedException e) {
+      // A waiting request runs again and again, and must not cost other readers their cache.
+      isIntact = !gap.contains(heldFrom);
+      throw e;
+    } catch (IOException e) {
+      gap.await(heldFrom);
+      throw e;
     } finally {
-      if (!done) {
+      if (!isIntact) {
         // Drop the cached entries, because the failure may have left them incomplete.
         layout.clear();
       }
       layout.pause();
     }
+  }
+
+  /** Drops what was cached without the changes that have been fetched since. */
+  private void followFetch() {
+    long start = log.held().start();
+    long upTo = gap.fetchedUpTo();
+    if (start < heldFrom || upTo > fetchedUpTo) {
+      layout.clear();
+      probe.forgetSeekPoints();
+      times.fetched(upTo);
+    }
+    heldFrom = start;
+    fetchedUpTo = upTo;
   }
 
   private ReplyBuffer describeGroups(int protocol) throws IOException {
@@ -319,8 +355,7 @@ final class ChangeStream implements AutoCloseable {
   private boolean awaitsSnapshot(Groups.Group group) {
     Snapshot snapshot = snapshots.current();
     boolean empty =
-        snapshots.origin() == StreamState.Origin.EMPTY
-            || (snapshot != null && snapshot.first() == snapshot.end());
+        snapshots.isUnneeded() || (snapshot != null && snapshot.first() == snapshot.end());
     return group.last().isInSnapshot() || (group.last().isBeginning() && !empty);
   }
 
@@ -330,8 +365,7 @@ final class ChangeStream implements AutoCloseable {
    */
   private long position(Groups.Group group) {
     Snapshot snapshot = snapshots.current();
-    boolean fromSnapshot =
-        group.last().offset() == 0 && snapshots.origin() != StreamState.Origin.EMPTY;
+    boolean fromSnapshot = group.last().offset() == 0 && !snapshots.isUnneeded();
     return fromSnapshot && snapshot != null
         ? Math.max(0, snapshot.offset() - 1)
         : group.last().firstAfter() - 1;
@@ -342,6 +376,7 @@ final class ChangeStream implements AutoCloseable {
    * so this method reads the AOF to find that change.
    */
   List<Groups.Progress> refresh() throws IOException {
+    followFetch();
     snapshots.inspectOrigin();
     snapshots.deleteIfLowOnSpace();
     List<Groups.Group> all = groups.all();
@@ -368,6 +403,28 @@ final class ChangeStream implements AutoCloseable {
     return changes
         + snapshot.end()
         - Math.clamp(group.last().sequence(), snapshot.first(), snapshot.end());
+  }
+
+  /** The oldest need of any consumer group that is not lost to this AOF; null if there is none. */
+  @Nullable Need oldestNeed() {
+    long oldest = Math.max(1, log.oldestOffset());
+    return groups.all().stream()
+        .flatMap(group ->
+            needs(group, oldest)
+                .filter(offset -> offset >= oldest)
+                .mapToObj(offset -> new Need(group.name(), offset)))
+        .min(Comparator.comparingLong(Need::offset))
+        .orElse(null);
+  }
+
+  private LongStream needs(Groups.Group group, long from) {
+    LongStream pending =
+        groups.pending(StreamArguments.bytes(group.name()), new ChangeId(from, 0), 1).stream()
+            .mapToLong(ChangeId::offset);
+    // A promotion ends the snapshots of the former master, and a new one needs no gap.
+    return group.last().offset() == 0
+        ? pending
+        : LongStream.concat(pending, LongStream.of(quiet.next(position(group))));
   }
 
   /** The offset from which the AOF must be retained for consumers. */

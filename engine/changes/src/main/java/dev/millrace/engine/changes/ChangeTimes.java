@@ -21,7 +21,7 @@ final class ChangeTimes {
   private final ArrivalTimes arrivals;
 
   /** Up to this offset, changes may have been fetched, so their arrival says little. */
-  private final long firstArrival;
+  private long firstArrival;
 
   private final WriteTimesFile file;
   private ReplayClock written;
@@ -41,6 +41,12 @@ final class ChangeTimes {
   /** Records that the AOF has reached its current offset by now. */
   void record() {
     arrivals.add(log.writtenOffset(), environment.currentTimeMillis());
+  }
+
+  /** Call when changes before this offset have been fetched, and their times with them. */
+  void fetched(long upTo) {
+    firstArrival = Math.max(firstArrival, upTo);
+    written = new ReplayClock(file);
   }
 
   /** The time by which the stream had reached {@code end}; -1 if unknown. */

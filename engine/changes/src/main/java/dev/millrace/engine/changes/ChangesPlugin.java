@@ -65,6 +65,18 @@ public final class ChangesPlugin implements Plugin {
   }
 
   @Override
+  public void endOfRound() {
+    if (reader != null) {
+      reader.endOfRound();
+    }
+  }
+
+  @Override
+  public @Nullable String promotionObstacle() {
+    return reader == null ? null : reader.promotionObstacle();
+  }
+
+  @Override
   public List<InfoSection> sections() {
     Reader current = reader;
     return current == null

@@ -1,9 +1,8 @@
 package dev.millrace.engine.changes;
 
 import dev.millrace.backlog.Environment;
+import dev.millrace.engine.plugin.Attachments;
 import dev.millrace.engine.plugin.PluginContext;
-import dev.millrace.engine.replication.Replica;
-import dev.millrace.engine.replication.ReplicaLinks;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -35,11 +34,15 @@ final class GroupReplication {
   private long allowedNanos;
   private long sentNanos;
 
-  /** A fingerprint that changes whenever a replica attaches or comes online. Executor thread. */
-  private long attachments;
+  /** The absence of groups is resent too, once there has been one. */
+  private boolean hasHadGroups;
+
+  /** Executor thread. */
+  private final Attachments attachments;
 
   GroupReplication(PluginContext server) {
     this.server = server;
+    attachments = new Attachments(server.replication());
     environment = server.machine().environment();
     sentNanos = environment.nanoTime();
     allowedNanos = sentNanos - BURST_NANOS;
@@ -69,27 +72,21 @@ final class GroupReplication {
     }
   }
 
-  /**
-   * Schedules a resend if a replica may lack the consumer groups. Call periodically while any group
-   * exists.
-   */
-  void checkReplicas() {
-    if (environment.nanoTime() - sentNanos >= REPEAT_NANOS) {
+  /** Schedules a resend if a replica may have other consumer groups. Call periodically. */
+  void checkReplicas(boolean hasGroups) {
+    hasHadGroups |= hasGroups;
+    if (hasHadGroups && environment.nanoTime() - sentNanos >= REPEAT_NANOS) {
       due = true;
     }
-    server.executor().execute(this::countReplicas);
+    boolean isUsed = hasHadGroups;
+    server.executor().execute(() -> noteNewReplicas(isUsed));
   }
 
-  private void countReplicas() {
-    ReplicaLinks replication = server.replication();
-    long online =
-        replication.replicas().attached().stream()
-            .filter(replica -> replica.state() == Replica.State.ONLINE)
-            .count();
-    long count = (replication.fullSyncCount() + replication.partialOkCount()) << 16 | online;
+  private void noteNewReplicas(boolean isUsed) {
+    boolean hasNew = attachments.hasNew();
     hasReplicas = isReplicating();
-    if (count != attachments) {
-      attachments = count;
+    // A replica that took a base first may have missed the end of the last group.
+    if (hasNew && (isUsed || attachments.hasSentBaseFirst())) {
       due = true;
     }
   }

@@ -57,7 +57,7 @@ final class GroupStatistics {
   /**
    * Percent-encodes a name, so that it cannot break an INFO line and different names stay distinct.
    */
-  private static String percentEncode(String text) {
+  static String percentEncode(String text) {
     return UNSAFE
         .matcher(text)
         .replaceAll(unsafe -> "%%%02X".formatted((int) unsafe.group().charAt(0)));

@@ -58,6 +58,7 @@ final class Layout implements AutoCloseable {
 
   private long loadedBytes;
   private long lastLoaded;
+  private boolean lacksDatabase;
   private HistoryTags tags;
 
   /**
@@ -120,6 +121,7 @@ final class Layout implements AutoCloseable {
   /** Removes all entries. */
   void clear() {
     lastLoaded = 0;
+    lacksDatabase = false;
     loadedBytes = 0;
     long _ = type.trimToLength(stream.getAsLong(), 0, false, 0);
     StreamHead.last(stream.getAsLong(), 0, 0);
@@ -127,7 +129,13 @@ final class Layout implements AutoCloseable {
     from = Long.MAX_VALUE;
   }
 
-  private long length() {
+  /** Whether a change was loaded whose SELECT precedes the AOF. */
+  boolean lacksDatabase() {
+    return lacksDatabase;
+  }
+
+  /** The number of loaded entries. */
+  long length() {
     return StreamHead.length(stream.getAsLong());
   }
 
@@ -201,6 +209,7 @@ final class Layout implements AutoCloseable {
       @Nullable MigrationLabel migration,
       Request request) {
     fields.set(times.timeOf(offset + request.wireLength()), database, transaction, request);
+    lacksDatabase |= database == ChangeLog.NO_SELECT;
     if (migration != null) {
       fields.markAsMigration(migration);
     } else if (inCluster && request.is(0, RESTORE_ASKING)) {

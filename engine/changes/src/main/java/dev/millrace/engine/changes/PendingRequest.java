@@ -94,6 +94,13 @@ final class PendingRequest implements Blocker {
     }
   }
 
+  /** Sends the null reply if the client is still waiting. */
+  void answerNothing() {
+    if (!done) {
+      end(ReplyWriter::nullArray);
+    }
+  }
+
   /** Sends an error if the client is still waiting. */
   void refuse(String error) {
     if (!done) {
@@ -133,6 +140,14 @@ final class PendingRequest implements Blocker {
 
   boolean isXgroup() {
     return StreamArguments.at(arguments, 0).equals("xgroup");
+  }
+
+  /** Whether the null reply tells this client only that nothing new can be read yet. */
+  boolean readsNewChanges() {
+    String name = StreamArguments.at(arguments, 0);
+    return name.equals("xread")
+        || (name.equals("xreadgroup")
+            && StreamArguments.at(arguments, arguments.size() - 1).equals(">"));
   }
 
   int protocol() {

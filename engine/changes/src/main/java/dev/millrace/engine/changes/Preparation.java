@@ -1,6 +1,7 @@
 package dev.millrace.engine.changes;
 
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.engine.changes.Gap.AwaitedException;
 import dev.millrace.engine.changes.Snapshots.NotReadyException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -37,13 +38,19 @@ final class Preparation {
 
   /** The parts of the change stream that a request uses. */
   record Parts(
-      SegmentedLog log, Layout layout, Groups groups, QuietRanges quiet, Snapshots snapshots) {}
+      SegmentedLog log,
+      Layout layout,
+      Groups groups,
+      QuietRanges quiet,
+      Snapshots snapshots,
+      Gap gap) {}
 
   private final SegmentedLog log;
   private final Layout layout;
   private final Groups groups;
   private final QuietRanges quiet;
   private final Snapshots snapshots;
+  private final Gap gap;
   private final HistoryTags tags;
   private final long end;
   private final List<byte[]> arguments;
@@ -65,6 +72,7 @@ final class Preparation {
     groups = parts.groups();
     quiet = parts.quiet();
     snapshots = parts.snapshots();
+    gap = parts.gap();
     this.tags = tags;
     this.end = end;
     arguments = new ArrayList<>(request);
@@ -72,13 +80,12 @@ final class Preparation {
   }
 
   /** Loads the needed entries, and returns the rewritten command to run. */
-  List<byte[]> run() throws IOException, RefusedException, NotReadyException {
+  List<byte[]> run() throws IOException, RefusedException, NotReadyException, AwaitedException {
     switch (options.name()) {
       case "xread" -> read();
       case "xreadgroup" -> readGroup();
-      case "xrange" -> requireAll(layout.loadFrom(lowerBound(2), upperBound(3), options.count()));
-      case "xrevrange" ->
-          requireAll(layout.loadLast(lowerBound(3), upperBound(2), options.count()));
+      case "xrange" -> requireAll(loadFirst(lowerBound(2), upperBound(3)));
+      case "xrevrange" -> requireAll(loadLast(lowerBound(3), upperBound(2), options.count()));
       case "xack" -> {
         NavigableSet<ChangeId> _ = resolve(FIRST_ACKNOWLEDGED);
       }
@@ -106,7 +113,7 @@ final class Preparation {
     return index < arguments.size() ? arguments.get(index) : new byte[0];
   }
 
-  private void read() throws IOException, RefusedException, NotReadyException {
+  private void read() throws IOException, RefusedException, NotReadyException, AwaitedException {
     int index = options.streams() + 2;
     ChangeId id = ChangeId.parse(StreamArguments.at(arguments, index));
     if (id != null) {
@@ -116,21 +123,58 @@ final class Preparation {
       // the ID to 0-0, which makes XREAD read that stream from its start.
       arguments.set(index, StreamArguments.bytes(ChangeId.BEGINNING));
     } else if (StreamArguments.at(arguments, index).equals("+")) {
-      boolean _ = layout.loadLast(0, Long.MAX_VALUE, 1);
+      boolean _ = loadLast(0, Long.MAX_VALUE, 1);
+    }
+  }
+
+  private boolean loadFirst(long first, long last) throws IOException, AwaitedException {
+    awaitRange(first, last);
+    boolean isAll = layout.loadFrom(first, last, options.count());
+    awaitSelect();
+    return isAll;
+  }
+
+  private boolean loadLast(long first, long last, long count) throws IOException, AwaitedException {
+    long held = log.held().start();
+    boolean isAll = layout.loadLast(first, last, count);
+    if (isAll && (count == 0 || layout.length() < count)) {
+      awaitRange(first, last);
+      if (log.held().start() < held) {
+        // The fetch has added changes since the search.
+        throw new AwaitedException();
+      }
+    }
+    awaitSelect();
+    return isAll;
+  }
+
+  private void awaitRange(long first, long last) throws AwaitedException {
+    long oldest = Math.max(first, log.oldestOffset());
+    if (oldest <= last) {
+      gap.await(oldest);
+    }
+  }
+
+  /** A relay's base need not be followed by a SELECT, so the last one may be in the gap. */
+  private void awaitSelect() throws AwaitedException {
+    if (layout.lacksDatabase()) {
+      gap.await(log.held().start() - 1);
     }
   }
 
   private void loadAfter(ChangeId id, String subject)
-      throws IOException, RefusedException, NotReadyException {
+      throws IOException, RefusedException, NotReadyException, AwaitedException {
     if (id.isInSnapshot()) {
       Snapshot snapshot = snapshots.of(id);
       requireRetained(snapshot.offset(), "the snapshot");
       layout.loadSnapshot(snapshot, snapshot.after(id.sequence()), options.count());
+      awaitSelect();
       return;
     }
     Snapshot snapshot = id.isBeginning() ? snapshots.forNewReader() : null;
     if (snapshot != null) {
       layout.loadSnapshot(snapshot, snapshot.first(), options.count());
+      awaitSelect();
       return;
     }
     long first = id.firstAfter();
@@ -139,12 +183,20 @@ final class Preparation {
       requireRetained(first, subject);
     }
     boolean _ = layout.loadFrom(first, Long.MAX_VALUE, options.count());
+    // A base may have come first meanwhile, and its gap must not pass for a quiet range.
+    gap.await(first);
+    awaitSelect();
     if (layout.end() - layout.readTo() <= NEAR_END_BYTES) {
       quiet.add(Math.max(first - 1, layout.lastLoaded()), layout.readTo());
     }
   }
 
-  private void requireRetained(long first, String subject) throws RefusedException {
+  private void requireRetained(long first, String subject)
+      throws RefusedException, AwaitedException {
+    if (first >= log.held().start()) {
+      return;
+    }
+    gap.await(first);
     long held = log.held().start();
     if (first < held) {
       throw new RefusedException(
@@ -159,7 +211,8 @@ final class Preparation {
     }
   }
 
-  private void readGroup() throws IOException, RefusedException, NotReadyException {
+  private void readGroup()
+      throws IOException, RefusedException, NotReadyException, AwaitedException {
     if (options.claims()) {
       throw new RefusedException("the change stream does not support CLAIM: use XAUTOCLAIM");
     }
@@ -191,7 +244,7 @@ final class Preparation {
     }
   }
 
-  private void autoClaim() throws IOException, RefusedException {
+  private void autoClaim() throws IOException, RefusedException, AwaitedException {
     String text = StreamArguments.at(arguments, FIRST_CLAIMED);
     ChangeId id = ChangeId.parse(text.equals("-") ? "0" : text.replaceFirst("^\\(", ""));
     if (id != null) {
@@ -276,17 +329,21 @@ final class Preparation {
     return last;
   }
 
-  private int loadOnly(NavigableSet<ChangeId> ids) throws IOException, RefusedException {
+  private int loadOnly(NavigableSet<ChangeId> ids)
+      throws IOException, RefusedException, AwaitedException {
     for (ChangeId id : ids) {
       if (id.isInSnapshot()) {
         Snapshot _ = snapshots.of(id);
+      } else {
+        gap.await(id.offset());
       }
     }
     given = ids;
     return layout.loadOnly(ids, snapshots.current());
   }
 
-  private void loadAll(NavigableSet<ChangeId> ids) throws IOException, RefusedException {
+  private void loadAll(NavigableSet<ChangeId> ids)
+      throws IOException, RefusedException, AwaitedException {
     if (loadOnly(ids) < ids.size()) {
       throw new RefusedException("too many changes in one request: request fewer");
     }

@@ -27,6 +27,7 @@ final class QuietRanges {
 
   private final SegmentedLog log;
   private final ChangeLog probe;
+  private final Gap gap;
 
   /**
    * Maps each range's start offset to its end offset. A change may begin at either offset, but not
@@ -40,9 +41,10 @@ final class QuietRanges {
    */
   private final NavigableSet<Long> finished = new TreeSet<>();
 
-  QuietRanges(SegmentedLog log, ChangeLog probe) {
+  QuietRanges(SegmentedLog log, ChangeLog probe, Gap gap) {
     this.log = log;
     this.probe = probe;
+    this.gap = gap;
   }
 
   /**
@@ -87,7 +89,12 @@ final class QuietRanges {
     for (long from : new ArrayList<>(ranges.keySet())) {
       long until = next(from);
       if (until < log.held().start() || until <= coveredTo) {
-        remove(from);
+        // A range that ends in a gap goes on once that is fetched.
+        if (until > Math.max(coveredTo, from + 1) && gap.contains(until)) {
+          coveredTo = until;
+        } else {
+          remove(from);
+        }
         continue;
       }
       until = finished.contains(from) ? until : advance(from, until);
@@ -111,7 +118,18 @@ final class QuietRanges {
     if (known >= end) {
       return known;
     }
-    long change = probe.firstChange(known, end);
+    long change = -1;
+    try {
+      change = probe.firstChange(known, end);
+    } catch (IOException e) {
+      if (!gap.contains(known)) {
+        throw e;
+      }
+    }
+    if (gap.contains(known)) {
+      // A base has come first meanwhile, so the probe has failed or begun after the gap.
+      return known;
+    }
     if (change >= 0) {
       finished.add(from);
     }
@@ -123,7 +141,10 @@ final class QuietRanges {
   /** Whether a consumer at this position has read all changes, as of the last {@link #refresh}. */
   boolean isCaughtUp(long position) {
     Map.Entry<Long, Long> range = ranges.floorEntry(position);
-    return range != null && range.getValue() > position && !finished.contains(range.getKey());
+    return range != null
+        && range.getValue() > position
+        && !finished.contains(range.getKey())
+        && !gap.contains(range.getValue());
   }
 
   /**
@@ -134,6 +155,7 @@ final class QuietRanges {
     return ranges.entrySet().stream()
         .filter(range -> !finished.contains(range.getKey()))
         .mapToLong(Map.Entry::getValue)
+        .filter(until -> gap.isAwaited(until) || !gap.contains(until))
         .min()
         .orElse(Long.MAX_VALUE);
   }

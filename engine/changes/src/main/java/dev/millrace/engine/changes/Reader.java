@@ -61,7 +61,9 @@ final class Reader implements AutoCloseable {
   private enum Outcome {
     ANSWERED,
     AWAITS_CHANGES,
-    AWAITS_SNAPSHOT
+
+    /** Awaits the snapshot, or the fetch of a {@link Gap}. */
+    AWAITS_FILES
   }
 
   private final PluginContext server;
@@ -70,12 +72,14 @@ final class Reader implements AutoCloseable {
   private final AtomicReference<byte @Nullable []> received = new AtomicReference<>();
   private final byte[] name;
   private final LongSupplier retentionBytes;
+  private final Gap gap;
   private final GroupsFile file;
   private final GroupStatistics groupStats;
   private final Queue<PendingRequest> requests = new ConcurrentLinkedQueue<>();
   private final List<Waiting> waiting = new ArrayList<>();
   private final Thread thread;
   private volatile boolean closed;
+  private volatile ChangeStream.@Nullable Need oldestNeed;
 
   private @Nullable ChangeStream session;
   private @Nullable ReplicationHistory formerHistory;
@@ -122,6 +126,7 @@ final class Reader implements AutoCloseable {
     this.name = name;
     this.retentionBytes = retentionBytes;
     file = new GroupsFile(server.config().persistence.directory());
+    gap = new Gap(server.replication());
     replication = new GroupReplication(server);
     groupStats = new GroupStatistics(name);
   }
@@ -147,6 +152,21 @@ final class Reader implements AutoCloseable {
   /** The group statistics for INFO. Any thread. */
   GroupStatistics groups() {
     return groupStats;
+  }
+
+  /** Executor thread. */
+  void endOfRound() {
+    gap.observe();
+  }
+
+  /** Why a promotion would now cost a consumer group changes; null if not. Executor thread. */
+  @Nullable String promotionObstacle() {
+    ChangeStream.Need need = oldestNeed;
+    return need != null && server.replication().gapReaders().isAwaited(need.offset())
+        ? "it is still fetching changes that the consumer group "
+            + GroupStatistics.percentEncode(need.group())
+            + " needs"
+        : null;
   }
 
   /** Queues a request, which is answered asynchronously. Any thread. */
@@ -249,7 +269,7 @@ final class Reader implements AutoCloseable {
       return before;
     }
     syncHistory(log);
-    ChangeStream opened = new ChangeStream(server, log, name);
+    ChangeStream opened = new ChangeStream(server, log, gap, name);
     try {
       if (before == null) {
         file.load(opened);
@@ -297,6 +317,7 @@ final class Reader implements AutoCloseable {
       if (state != null && now.validUpTo(state.history()) >= 0) {
         fromMaster = null;
         now.restoreFromMaster(state);
+        oldestNeed = now.oldestNeed();
         file.groupsReplaced();
         unsaved = true;
       }
@@ -340,7 +361,13 @@ final class Reader implements AutoCloseable {
           now.execute(
               request.protocol(), request.arguments(), historyFor(now, request), request.offset());
     } catch (Snapshots.NotReadyException e) {
-      return Outcome.AWAITS_SNAPSHOT;
+      return Outcome.AWAITS_FILES;
+    } catch (Gap.AwaitedException e) {
+      if (waits || !request.readsNewChanges()) {
+        return Outcome.AWAITS_FILES;
+      }
+      server.executor().execute(request::answerNothing);
+      return Outcome.ANSWERED;
     } catch (RefusedException e) {
       refuse(request, "ERR " + e.getMessage());
       return Outcome.ANSWERED;
@@ -424,7 +451,7 @@ final class Reader implements AutoCloseable {
     while (each.hasNext()) {
       Waiting one = each.next();
       boolean late = one.untilNanos() != 0 && environment.nanoTime() - one.untilNanos() >= 0;
-      if (more || late || one.awaited() == Outcome.AWAITS_SNAPSHOT || one.request().isDone()) {
+      if (more || late || one.awaited() == Outcome.AWAITS_FILES || one.request().isDone()) {
         Outcome outcome = answer(now, one.request(), !late);
         if (outcome == Outcome.ANSWERED) {
           each.remove();
@@ -466,10 +493,9 @@ final class Reader implements AutoCloseable {
     long begin = environment.nanoTime();
     groupStats.set(now.refresh(), now::end);
     updateRetention(now);
+    oldestNeed = now.oldestNeed();
     unsaved |= now.positionsHash() != savedPositions;
-    if (now.hasGroups()) {
-      replication.checkReplicas();
-    }
+    replication.checkReplicas(now.hasGroups());
     replication.sendIfDue(now::state);
     long end = environment.nanoTime();
     refreshDueNanos = end + Math.max(REFRESH_NANOS, PAUSE_FACTOR * (end - begin));

@@ -10,6 +10,7 @@ import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.Volume;
 import dev.millrace.aof.transfer.ThreadPriority;
 import dev.millrace.backlog.Environment;
+import dev.millrace.engine.changes.Gap.AwaitedException;
 import dev.millrace.engine.changes.StreamState.Origin;
 import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.snapshot.RdbReader;
@@ -61,20 +62,27 @@ final class Snapshots implements AutoCloseable {
   private final PluginContext server;
   private final Environment environment;
   private final SegmentedLog log;
+  private final Gap gap;
   private Origin origin = Origin.UNKNOWN;
   private @Nullable BaseInfo inspected;
   private @Nullable Build build;
   private @Nullable Snapshot current;
   private long usedNanos;
 
-  Snapshots(PluginContext server, SegmentedLog log) {
+  Snapshots(PluginContext server, SegmentedLog log, Gap gap) {
     this.server = server;
     environment = server.machine().environment();
     this.log = log;
+    this.gap = gap;
   }
 
   Origin origin() {
     return origin;
+  }
+
+  /** Whether the changes that can be read now build the whole dataset. */
+  boolean isUnneeded() {
+    return origin == Origin.EMPTY && !gap.contains(0);
   }
 
   void origin(Origin saved) {
@@ -90,7 +98,8 @@ final class Snapshots implements AutoCloseable {
   void inspectOrigin() throws IOException {
     List<BaseInfo> bases = log.bases();
     if (log.held().start() > 0) {
-      origin = Origin.UNKNOWN;
+      // The origin counts again once a gap is closed.
+      origin = gap.contains(0) || log.held().start() == 0 ? origin : Origin.UNKNOWN;
     } else if (log.startsEmpty()) {
       origin = Origin.EMPTY;
     } else if (bases.isEmpty()) {
@@ -115,13 +124,16 @@ final class Snapshots implements AutoCloseable {
    * Returns the snapshot for a consumer that starts at ID 0. Returns null if the AOF still holds
    * every change ever made, because the consumer then needs no snapshot.
    */
-  @Nullable Snapshot forNewReader() throws IOException, RefusedException, NotReadyException {
+  @Nullable Snapshot forNewReader()
+      throws IOException, RefusedException, NotReadyException, AwaitedException {
     inspectOrigin();
-    if (origin == Origin.EMPTY) {
+    if (isUnneeded()) {
       return null;
     }
     usedNanos = environment.nanoTime();
     if (retainFrom() < log.held().start()) {
+      // Other readers may be waiting in the middle of this snapshot.
+      gap.await(retainFrom());
       close();
     }
     if (current != null) {

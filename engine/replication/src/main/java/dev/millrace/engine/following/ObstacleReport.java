@@ -7,8 +7,9 @@ import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.replication.Role;
 
 /**
- * Reports whether this replica could accept writes if it were promoted. The master learns that from
- * REPLCONF ACK, and Sentinels from INFO. Planned failovers skip a replica that could not.
+ * Reports whether this replica could accept writes if it were promoted, and no plugin objects to
+ * that. The master learns that from REPLCONF ACK, and Sentinels from INFO. Planned failovers skip a
+ * replica that could not.
  *
  * <p>Owned by: executor thread.
  */

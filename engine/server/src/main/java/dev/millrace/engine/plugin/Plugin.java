@@ -112,6 +112,11 @@ public interface Plugin {
    */
   default void endOfRound() {}
 
+  /** Why a planned failover must not promote this replica now; null if it may. */
+  default @Nullable String promotionObstacle() {
+    return null;
+  }
+
   /**
    * Called on the shutdown thread when the server begins to stop. The plugin must stop any threads
    * and sockets that could write data or change the replication role. The executor is still

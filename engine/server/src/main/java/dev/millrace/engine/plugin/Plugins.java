@@ -193,6 +193,15 @@ public final class Plugins implements PluginCommands {
     }
   }
 
+  /** Returns {@code own}, or else the first {@link Plugin#promotionObstacle}. */
+  public @Nullable String promotionObstacle(@Nullable String own) {
+    String obstacle = own;
+    for (int i = 0; obstacle == null && i < all.size(); i++) {
+      obstacle = all.get(i).promotionObstacle();
+    }
+    return obstacle;
+  }
+
   private void runJobs(long nowMillis) {
     for (Periodic job : jobs) {
       job.tick(nowMillis);

@@ -81,7 +81,11 @@ record Subsystems(
             new LinkSettings(
                 config, listeners, master.replication()::consensus, plugins.masterCheck()),
             plugins,
-            new Following.Listeners(clients.tracking(), limits::writeObstacle, roleChanged, fatal));
+            new Following.Listeners(
+                clients.tracking(),
+                () -> plugins.promotionObstacle(limits.writeObstacle()),
+                roleChanged,
+                fatal));
     return new Subsystems(
         core, plugins, clients, observers, storage, master, following, limits, listeners);
   }
