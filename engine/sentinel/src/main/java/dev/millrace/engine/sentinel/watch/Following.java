@@ -1,6 +1,7 @@
 package dev.millrace.engine.sentinel.watch;
 
 import java.util.Map;
+import java.util.Set;
 
 /**
  * A replica's replication status from INFO.
@@ -16,6 +17,7 @@ import java.util.Map;
  * @param isWritable whether the replica would accept writes if promoted
  * @param wasNeverLinked true if the replica has never connected to its current master
  * @param isUnsynced whether it reports that it has not synced since it was empty or a master
+ * @param hasGap whether its AOF lacks a part of what it missed before it took a base first
  */
 record Following(
     String host,
@@ -30,7 +32,8 @@ record Following(
     long ageMillis,
     boolean isWritable,
     boolean wasNeverLinked,
-    boolean isUnsynced) {
+    boolean isUnsynced,
+    boolean hasGap) {
   /** Whether a replica knows the age of its data. */
   enum Age {
     /**
@@ -50,9 +53,23 @@ record Following(
   /** The defaults until a replica's first report. */
   static final Following UNKNOWN =
       new Following(
-          "", 0, false, 100, 0, Long.MAX_VALUE, true, false, Age.UNKNOWN, -1, true, false, false);
+          "",
+          0,
+          false,
+          100,
+          0,
+          Long.MAX_VALUE,
+          true,
+          false,
+          Age.UNKNOWN,
+          -1,
+          true,
+          false,
+          false,
+          false);
 
   private static final String UNSYNCED_PRIORITY = "replica_priority_after_sync";
+  private static final Set<String> STATES_WITH_GAP = Set.of("fetching", "incomplete");
 
   /** Parses the fields of INFO; missing fields keep their previous values. */
   static Following read(Map<String, String> fields, Following before) {
@@ -69,7 +86,8 @@ record Following(
         number(fields, "master_data_age_ms", -1),
         !fields.containsKey("replica_write_obstacle"),
         "0".equals(fields.get("master_link_was_up")),
-        fields.containsKey(UNSYNCED_PRIORITY));
+        fields.containsKey(UNSYNCED_PRIORITY),
+        STATES_WITH_GAP.contains(fields.getOrDefault("repl_skip_state", "")));
   }
 
   private static Age age(Map<String, String> fields) {

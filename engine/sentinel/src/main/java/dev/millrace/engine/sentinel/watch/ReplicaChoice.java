@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Selects the replica to promote. Replicas with writes that the master has lost come first, and
  * then those that share its replication history. Ties are broken by lowest priority number, highest
- * applied offset, highest fsynced offset, and smallest run ID. A stale replica is selected only at
- * an operator's request.
+ * applied offset, an AOF without a gap, highest fsynced offset, and smallest run ID. A stale
+ * replica is selected only at an operator's request.
  */
 final class ReplicaChoice {
   private static final int MAX_MISSED_PINGS = 5;
@@ -109,6 +109,7 @@ final class ReplicaChoice {
     return byHistory
         .thenComparingInt(replica -> replica.report.following().priority())
         .thenComparingLong(replica -> -common.applyAsLong(replica))
+        .thenComparing(replica -> replica.report.following().hasGap())
         .thenComparingLong(replica -> -replica.report.durableOffset())
         .thenComparing(replica -> replica.runId.isEmpty())
         .thenComparing(replica -> replica.runId, String.CASE_INSENSITIVE_ORDER);

@@ -43,6 +43,21 @@ class ReplicaChoiceTest {
   }
 
   @Test
+  void ofEquallyCurrentReplicasOneWithoutAGapIsChosen() {
+    first.extraInfo = "repl_skip_state:fetching\r\nlog_durable_offset:990\r\n";
+    second.extraInfo = "repl_skip_state:incomplete\r\nlog_durable_offset:990\r\n";
+    third.extraInfo = "repl_skip_state:none\r\nlog_durable_offset:980\r\n";
+    assertThat(chosen()).isSameAs(third);
+  }
+
+  @Test
+  void aFetchingReplicaIsChosenIfItHasMoreWrites() {
+    second.extraInfo = "repl_skip_state:fetching\r\n";
+    second.offset = 1_001;
+    assertThat(chosen()).isSameAs(second);
+  }
+
+  @Test
   void shouldBreakRemainingTiesBySmallestRunId() {
     second.runId = "0".repeat(40);
     assertThat(chosen()).isSameAs(second);
