@@ -101,11 +101,12 @@ class BaseFirstUnderSentinelsTest {
   @Test
   void aLoadingReplicaRanksByTheDatasetThatItServes() {
     play(group -> {
-      group.returning.client().text("CONFIG", "SET", "key-load-delay", 1_000_000);
+      group.returning.client().text("CONFIG", "SET", "key-load-delay", 400_000);
       group.comeBack("loading");
       sleepMillis(2000);
 
       group.assertFailsOverTo(group.steady);
+      eventually(() -> group.events.stream().anyMatch(line -> line.contains("+slave-reconf-done")));
     });
   }
 
