@@ -1,6 +1,5 @@
 package dev.millrace.engine.following;
 
-import dev.millrace.engine.following.history.LagReturn;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.admin.info.InfoSection;
@@ -22,6 +21,7 @@ import dev.millrace.engine.following.delay.StreamIntake;
 import dev.millrace.engine.following.history.BaseFirst;
 import dev.millrace.engine.following.history.BaseFirstObstacles;
 import dev.millrace.engine.following.history.HistoryFetch;
+import dev.millrace.engine.following.history.LagReturn;
 import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.following.link.MasterCheck;
 import dev.millrace.engine.following.link.MasterLink;
@@ -111,7 +111,7 @@ public final class Following implements AutoCloseable {
   private final ReplicaPosition position;
   private final KeyspaceSwap datasets;
   private final BaseFirst baseFirst;
-private final LagReturn lagReturn;
+  private final LagReturn lagReturn;
   private final SecondDatasetRoom room =
       new SecondDatasetRoom(SystemMemory.CURRENT::availableBytes);
   private final SelfRepair repair;
@@ -209,8 +209,17 @@ private final LagReturn lagReturn;
     datasets = newSwap(listeners.tracking());
     BaseFirstObstacles server =
         new BaseFirstObstacles(config, storage, dataset.keyspace, core.condition(), clients);
-    baseFirst = new BaseFirst(server, link, replication.replicas(), datasets::countAsChanged, core.clock());
-    lagReturn = new LagReturn(server, baseFirst, link, linkSettings, replication.counters(), room::fits, executor::submit);
+    baseFirst =
+        new BaseFirst(server, link, replication.replicas(), datasets::countAsChanged, core.clock());
+    lagReturn =
+        new LagReturn(
+            server,
+            baseFirst,
+            link,
+            linkSettings,
+            replication.counters(),
+            room::fits,
+            executor::submit);
     replication.gapReaders().closedWhile(baseFirst::isFetchExpected, link::isConnected);
     repair = newSelfRepair();
     LinkFollower follower = newFollower(lostMaster, linkSettings.masterCheck(), plugins);
@@ -285,7 +294,6 @@ private final LagReturn lagReturn;
         executor,
         core.clock());
   }
-
 
   /**
    * Creates the master link's callbacks, including the two ways to replace the dataset: full sync
@@ -515,7 +523,7 @@ private final LagReturn lagReturn;
     return nowMillis -> {
       ageWatch.tick(nowMillis);
       baseFirst.tick(nowMillis);
-lagReturn.tick(nowMillis);
+      lagReturn.tick(nowMillis);
       repair.tick(nowMillis);
       obstacles.tick(nowMillis);
       historyFetch.tick(nowMillis);

@@ -90,12 +90,12 @@ abstract sealed class BaseRecipient implements FullSyncs.Waiter {
     }
 
     @Override
-public boolean canDoWithout() {
-return true;
-}
+    public boolean canDoWithout() {
+      return true;
+    }
 
-@Override
-public long sharedBytesMax(long end) {
+    @Override
+    public long sharedBytesMax(long end) {
       return (end - start) / SHARED_DIVISOR;
     }
 

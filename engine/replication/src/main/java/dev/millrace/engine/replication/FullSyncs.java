@@ -80,11 +80,11 @@ public final class FullSyncs implements Slice {
     }
 
     /** Whether the replica resumes from the AOF if no snapshot can be written. */
-default boolean canDoWithout() {
-return false;
-}
+    default boolean canDoWithout() {
+      return false;
+    }
 
-/** See {@link Replica#needsCurrentBase()}. */
+    /** See {@link Replica#needsCurrentBase()}. */
     boolean needsCurrentBase();
 
     /**
@@ -359,8 +359,8 @@ return false;
             && !log.require().isInMemory()
             && stream.changesEnd() > offset
             && source == Source.NEW_BASE
-&& !bases.lastFailed()
-&& mayTakeBase()
+            && !bases.lastFailed()
+            && mayTakeBase()
             && !lifeCycle.isFailing()
             && bases.isLikelyToFit(log.require());
     return new BaseSources(
@@ -490,7 +490,7 @@ return false;
         pin.close();
       }
       if (bases.lastFailed() && !waiter.canDoWithout()) {
-source = Source.MEMORY;
+        source = Source.MEMORY;
       }
       waiter.failed(reason);
     }

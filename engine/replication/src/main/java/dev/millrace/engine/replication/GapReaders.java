@@ -27,7 +27,7 @@ public final class GapReaders {
   private final ReplicationStream stream;
   private final Map<Replica, Reader> waiting = new LinkedHashMap<>();
   private BooleanSupplier isFetchExpected = () -> false;
-private BooleanSupplier isLinkUp = () -> false;
+  private BooleanSupplier isLinkUp = () -> false;
 
   GapReaders(CurrentAof aof, ReplicationStream stream) {
     this.aof = aof;
@@ -63,7 +63,7 @@ private BooleanSupplier isLinkUp = () -> false;
 
   /** Runs {@code answer} once the offset is not {@link #isAwaited}, unless the connection ends. */
   void await(Replica replica, Connection connection, long offset, Runnable answer) {
-    
+
     LOG.info(
         "{} waits for offset {}, which this server is fetching from its master",
         replica.name(),

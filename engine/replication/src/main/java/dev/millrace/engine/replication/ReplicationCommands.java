@@ -58,7 +58,7 @@ public final class ReplicationCommands implements CommandGroup {
   private static final byte[] BASE_FIRST = ascii(BaseFirstTerms.OPTION);
   private static final byte[] BASE_ONLY = ascii(BaseFirstTerms.ONLY_OPTION);
   private static final byte[] BASE_FOR = ascii(BaseFirstTerms.QUERY_OPTION);
-private static final byte[] GAP = ascii(BaseFirstTerms.GAP_OPTION);
+  private static final byte[] GAP = ascii(BaseFirstTerms.GAP_OPTION);
   private static final byte[] GETACK = ascii("getack");
   private static final byte[] SET_RDB_CLIENT_ID = ascii("set-rdb-client-id");
   private static final byte[] VERSION = ascii("version");
@@ -200,7 +200,9 @@ private static final byte[] GAP = ascii(BaseFirstTerms.GAP_OPTION);
       replication.segmentRequests().send(call, ReplicationId.tryParse(call.text(1)), firstByte - 1);
       return;
     }
-    replication.resyncs().psync(call.client(), call.text(1), firstByte, hasAllData(), call.serverMillis());
+    replication
+        .resyncs()
+        .psync(call.client(), call.text(1), firstByte, hasAllData(), call.serverMillis());
   }
 
   private boolean hasAllData() {
@@ -275,7 +277,9 @@ private static final byte[] GAP = ascii(BaseFirstTerms.GAP_OPTION);
     } else if (call.argc() == 5 && call.is(1, BASE_FIRST) && call.is(3, BASE_FOR)) {
       BaseFirstTerms terms = BaseFirstTerms.tryParse(call.request().text(2, 128));
       long bytes =
-          terms == null || !hasAllData() ? -1 : replication.resyncs().datasetBytesIfBaseFirst(terms, call.longArgument(4));
+          terms == null || !hasAllData()
+              ? -1
+              : replication.resyncs().datasetBytesIfBaseFirst(terms, call.longArgument(4));
       call.reply().simple(bytes < 0 ? BaseFirstTerms.DECLINED.substring(1) : Long.toString(bytes));
     } else {
       configureLink(call);

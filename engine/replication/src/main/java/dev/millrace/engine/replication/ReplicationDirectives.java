@@ -46,8 +46,8 @@ public record ReplicationDirectives(ReplicationSettings directives, PersistenceS
     return TimeUnit.SECONDS.toMillis(time == 0 ? grace : Math.min(grace, time));
   }
 
-@Override
-public boolean writesNeedReplicas() {
-return directives.minReplicasToWrite.value() > 0;
-}
+  @Override
+  public boolean writesNeedReplicas() {
+    return directives.minReplicasToWrite.value() > 0;
+  }
 }

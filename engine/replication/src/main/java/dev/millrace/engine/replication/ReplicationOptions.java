@@ -23,6 +23,6 @@ public interface ReplicationOptions {
   /** Whether a new link is compressed if the replica offers zstd. */
   boolean compresses();
 
-/** Whether {@code min-replicas-to-write} makes writes depend on replicas that are online. */
-boolean writesNeedReplicas();
+  /** Whether {@code min-replicas-to-write} makes writes depend on replicas that are online. */
+  boolean writesNeedReplicas();
 }

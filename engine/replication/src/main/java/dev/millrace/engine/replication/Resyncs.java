@@ -140,7 +140,9 @@ final class Resyncs {
 
   private boolean isWorthWaiting(Psync psync) {
     return master.gapReaders().isAwaited(psync.start())
-        && ResyncPolicy.decide(new ResyncRequest("", psync.id(), psync.start(), true, expectedSources())).outcome()
+        && ResyncPolicy.decide(
+                    new ResyncRequest("", psync.id(), psync.start(), true, expectedSources()))
+                .outcome()
             != ResyncDecision.Outcome.FULL;
   }
 
@@ -393,7 +395,8 @@ final class Resyncs {
     ResyncRequest request = new ResyncRequest("", master.history().id(), offset, true, sources());
     return settings.maxGapPercent() == 0
             && !settings.writesNeedReplicas()
-            && ResyncPolicy.decideBaseFirst(request, terms, fullSyncs.basesAfter(offset)).isBaseFirst()
+            && ResyncPolicy.decideBaseFirst(request, terms, fullSyncs.basesAfter(offset))
+                .isBaseFirst()
         ? fullSyncs.snapshots().datasetBytes()
         : -1;
   }

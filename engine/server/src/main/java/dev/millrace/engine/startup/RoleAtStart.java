@@ -39,7 +39,8 @@ final class RoleAtStart {
     ReplicaOf master = following.role().master();
     return master.isSet()
         && !master.equals(ReplicaOf.PENDING_ELECTION)
-        && listening.getCount() == 0 && !following.hadFault();
+        && listening.getCount() == 0
+        && !following.hadFault();
   }
 
   /**

@@ -1,8 +1,5 @@
 package dev.millrace.engine.following;
 
-import dev.millrace.engine.replication.Replicas;
-import dev.millrace.engine.following.history.BaseFirstObstacles;
-import dev.millrace.engine.following.history.BaseFirst;
 import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.StreamBounds;
@@ -23,6 +20,8 @@ import dev.millrace.engine.following.delay.ApplyLimitFile;
 import dev.millrace.engine.following.delay.Delay;
 import dev.millrace.engine.following.delay.LogReread;
 import dev.millrace.engine.following.delay.StreamIntake;
+import dev.millrace.engine.following.history.BaseFirst;
+import dev.millrace.engine.following.history.BaseFirstObstacles;
 import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.MasterLinkSettings;
@@ -42,6 +41,7 @@ import dev.millrace.engine.pipeline.Statistics;
 import dev.millrace.engine.recovery.CommandTrial;
 import dev.millrace.engine.recovery.StreamBatch;
 import dev.millrace.engine.replication.ReplicaLinks;
+import dev.millrace.engine.replication.Replicas;
 import dev.millrace.engine.replication.Serving;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
@@ -247,7 +247,7 @@ public final class FollowerParts implements AutoCloseable {
     core.close();
   }
 
-public BaseFirst newBaseFirst() {
+  public BaseFirst newBaseFirst() {
     return new BaseFirst(
         new BaseFirstObstacles(config, storage, dataset.keyspace, condition, clients),
         link,

@@ -426,7 +426,10 @@ class BaseFirstTest {
     replica.host.baseFirstSavingMin(10_000);
     replica.follow(master);
     replica.routeTo(master).bandwidth(50_000);
-    master.client().text("EVAL", "for i = 1, 1000 do redis.call('SET', 'k', string.rep('v', 1000) .. i) end", 0);
+    master
+        .client()
+        .text(
+            "EVAL", "for i = 1, 1000 do redis.call('SET', 'k', string.rep('v', 1000) .. i) end", 0);
     return master;
   }
 
@@ -721,9 +724,10 @@ class BaseFirstTest {
 
   @Simulated
   @ParameterizedTest
-@ValueSource(strings = {"swapdb", "disabled"})
-void l5_aBaseWithTheLocalWritesOfItsSenderIsNotUsed(String load) {
-Outage outage = new Outage("repl-diskless-load " + load, "loading-process-events-interval-bytes 1024");
+  @ValueSource(strings = {"swapdb", "disabled"})
+  void l5_aBaseWithTheLocalWritesOfItsSenderIsNotUsed(String load) {
+    Outage outage =
+        new Outage("repl-diskless-load " + load, "loading-process-events-interval-bytes 1024");
     SimulatedServer relay = SimulatedServer.start("replica-read-only no", "repl-skip-replay no");
     outage.replica.follow(outage.master);
     outage.replica.awaitOffset(outage.master);
@@ -739,7 +743,7 @@ Outage outage = new Outage("repl-diskless-load " + load, "loading-process-events
     outage.replica.follow(relay);
     outage.replica.awaitEqual(outage.master);
     assertThat(outage.replica.log()).contains("base has local writes");
-assertThat(relay.infoNumber("stats", "sync_full")).isZero();
+    assertThat(relay.infoNumber("stats", "sync_full")).isZero();
     assertThat(outage.replica.infoNumber("replication", "repl_skipped_bytes")).isEqualTo(skipped);
   }
 }

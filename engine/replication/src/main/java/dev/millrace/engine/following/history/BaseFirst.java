@@ -37,7 +37,6 @@ public final class BaseFirst implements Periodic {
   /** For how long readers wait for a fetch that makes no progress. */
   private static final long STALL_MILLIS = 60_000;
 
-
   /** From then on, only a segment that has been added counts as progress. */
   private static final int LOST_SEGMENTS_MAX = 3;
 
@@ -56,7 +55,7 @@ public final class BaseFirst implements Periodic {
   private final Storage storage;
   private final CurrentLink link;
   private final Replicas replicas;
-  
+
   private final Runnable onSwap;
   private final LongSupplier clockMillis;
   private final Cooldown sinceProgress = new Cooldown(STALL_MILLIS);
@@ -86,21 +85,19 @@ public final class BaseFirst implements Periodic {
   /**
    * Begins without a return.
    *
-   
    * @param onSwap runs when a base has replaced the dataset
    */
   public BaseFirst(
       BaseFirstObstacles obstacles,
       CurrentLink link,
       Replicas replicas,
-      
       Runnable onSwap,
       LongSupplier clockMillis) {
     this.obstacles = obstacles;
     this.storage = obstacles.storage();
     this.link = link;
     this.replicas = replicas;
-    
+
     this.onSwap = onSwap;
     this.clockMillis = clockMillis;
   }
@@ -133,7 +130,9 @@ public final class BaseFirst implements Periodic {
 
   /** Why the dataset must not be flushed to make room for a base; null if it may be. */
   public @Nullable String obstacleToFlush() {
-    return occasion == Occasion.LAG ? "the master's base does not fit beside the dataset" : obstacle();
+    return occasion == Occasion.LAG
+        ? "the master's base does not fit beside the dataset"
+        : obstacle();
   }
 
   BaseFirstTerms terms() {
@@ -184,13 +183,14 @@ public final class BaseFirst implements Periodic {
         "The master's base has replaced the dataset, so {} bytes were not executed",
         baseOffset - baseFrom);
     lostSegments = 0;
-progressed();
-tick(clockMillis.getAsLong());
+    progressed();
+    tick(clockMillis.getAsLong());
   }
 
   /** Called when the stream of a new connection begins. Its master may have what another lacked. */
   public void streamBegins(MasterLink from, boolean isMillrace) {
-    occasion = isMillrace && occasion != Occasion.NONE ? Occasion.RECONNECT : Occasion.ONLY_RECONNECT;
+    occasion =
+        isMillrace && occasion != Occasion.NONE ? Occasion.RECONNECT : Occasion.ONLY_RECONNECT;
     if (!from.equals(lastLink) || lostSegments < LOST_SEGMENTS_MAX) {
       lostSegments = from.equals(lastLink) ? lostSegments : 0;
       progressed();
@@ -198,7 +198,6 @@ tick(clockMillis.getAsLong());
     lastLink = from;
     tick(clockMillis.getAsLong());
   }
-
 
   /** The offset from which the stream is to be fetched, or {@code NO_GAP}. */
   long gapStart() {
@@ -223,7 +222,7 @@ tick(clockMillis.getAsLong());
   }
 
   /** See {@link SegmentFetcher#receivedFrom}. */
-void receivedFrom(long offset) {
+  void receivedFrom(long offset) {
     receivedFrom = offset;
   }
 
@@ -272,13 +271,16 @@ void receivedFrom(long offset) {
     } else {
       enter(
           isFetchExpected() ? SkipState.FETCHING : SkipState.INCOMPLETE,
-          Math.max(1, gaps.stream().mapToLong(gap -> Math.clamp(receivedFrom, gap.start(), gap.end()) - gap.start()).sum()));
+          Math.max(
+              1,
+              gaps.stream()
+                  .mapToLong(gap -> Math.clamp(receivedFrom, gap.start(), gap.end()) - gap.start())
+                  .sum()));
     }
     gapStart = gaps.isEmpty() ? BaseFirstTerms.NO_GAP : gaps.getFirst().start();
     rate.sample(-leftBytes, nowMillis);
     if (open != null) {
       open.acks().gap(isFetchExpected() ? gapStart : BaseFirstTerms.NO_GAP);
-      
     }
   }
 
@@ -293,10 +295,10 @@ void receivedFrom(long offset) {
 
   private void enter(SkipState next, long left) {
     if (left > leftBytes) {
-rate.restart();
-}
-leftBytes = left;
-if (next == state) {
+      rate.restart();
+    }
+    leftBytes = left;
+    if (next == state) {
       return;
     }
     SegmentedLog log = storage.store().log().log();
@@ -314,7 +316,6 @@ if (next == state) {
     state = next;
     rate.restart();
   }
-
 
   /** Writes the INFO fields of a replica. */
   public void write(InfoWriter out) {

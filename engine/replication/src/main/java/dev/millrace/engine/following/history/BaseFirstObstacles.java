@@ -28,7 +28,7 @@ public record BaseFirstObstacles(
     ReplicaCondition condition,
     Clients clients) {
   private static final String MIXED_BASE = "the master's base has local writes or lacks data";
-private static final String HELLO_CHANNEL = "__sentinel__:hello";
+  private static final String HELLO_CHANNEL = "__sentinel__:hello";
 
   /** Looks at this server, at any time until the base has replaced the dataset. */
   @Nullable String ofServer() {
@@ -66,7 +66,8 @@ private static final String HELLO_CHANNEL = "__sentinel__:hello";
   }
 
   /** What {@link #ofBase} can tell from the aux fields alone. Any thread. */
-  public static @Nullable String ofHeader(Map<String, String> aux, long offset, ReplicationHistory history) {
+  public static @Nullable String ofHeader(
+      Map<String, String> aux, long offset, ReplicationHistory history) {
     RdbHistory saved = RdbHistory.of(aux);
     if (saved == null
         || saved.offset() != offset

@@ -214,7 +214,7 @@ public final class HistoryFetch implements Periodic {
     running.fetchFrom(from);
     running.pace().yieldToStream(isBehind(nowMillis));
     baseFirst.receivedFrom(running.receivedFrom());
-if (running.pace().receivedBytes() > receivedBytes) {
+    if (running.pace().receivedBytes() > receivedBytes) {
       receivedBytes = running.pace().receivedBytes();
       baseFirst.received(running.hasAdded());
     }
@@ -231,7 +231,8 @@ if (running.pace().receivedBytes() > receivedBytes) {
       fetcher = null;
       baseFirst.receivedFrom(Long.MAX_VALUE);
       if (outcome.state() != FetchState.LIMITED) {
-        String cause = outcome.cause().isEmpty() ? "the link to the master keeps breaking" : outcome.cause();
+        String cause =
+            outcome.cause().isEmpty() ? "the link to the master keeps breaking" : outcome.cause();
         boolean hasLostSegment = running.hasBegun() && !running.hasAdded();
         if (hasLostSegment || outcome.state() == FetchState.FAILING) {
           baseFirst.interrupted(cause, hasLostSegment);

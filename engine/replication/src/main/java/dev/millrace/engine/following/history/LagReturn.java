@@ -1,25 +1,25 @@
 package dev.millrace.engine.following.history;
 
-import dev.millrace.engine.config.ReplicationSettings;
-import dev.millrace.aof.transfer.ReplicationCounters;
-import dev.millrace.engine.config.ReplicaOf;
-import dev.millrace.engine.pipeline.Periodic;
-import dev.millrace.engine.following.link.MasterLinkSettings;
-import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.following.link.MasterConnection;
-import java.util.function.LongPredicate;
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import dev.millrace.engine.admin.info.InfoWriter;
-import java.io.IOException;
-import dev.millrace.backlog.Environment;
-import dev.millrace.engine.core.DataAge;
-import dev.millrace.engine.following.link.CurrentLink;
-import dev.millrace.backlog.Cooldown;
 import dev.millrace.aof.resync.BaseFirstTerms;
+import dev.millrace.aof.transfer.ReplicationCounters;
+import dev.millrace.backlog.Cooldown;
+import dev.millrace.backlog.Environment;
+import dev.millrace.engine.admin.info.InfoWriter;
+import dev.millrace.engine.config.ReplicaOf;
+import dev.millrace.engine.config.ReplicationSettings;
 import dev.millrace.engine.config.ReplicationSettings.DisklessLoad;
 import dev.millrace.engine.core.CatchUp;
+import dev.millrace.engine.core.DataAge;
+import dev.millrace.engine.following.link.CurrentLink;
+import dev.millrace.engine.following.link.MasterConnection;
+import dev.millrace.engine.following.link.MasterLink;
+import dev.millrace.engine.following.link.MasterLinkSettings;
+import dev.millrace.engine.pipeline.Periodic;
+import java.io.IOException;
 import java.util.concurrent.Executor;
+import java.util.function.LongPredicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Makes a connected replica that has fallen far behind reconnect for its master's base. It gives up
@@ -106,7 +106,11 @@ public final class LagReturn implements Periodic {
       connection.authenticate(settings.user(), settings.password());
       String reply =
           connection.request(
-              "REPLCONF", BaseFirstTerms.OPTION, terms, BaseFirstTerms.QUERY_OPTION, Long.toString(offset));
+              "REPLCONF",
+              BaseFirstTerms.OPTION,
+              terms,
+              BaseFirstTerms.QUERY_OPTION,
+              Long.toString(offset));
       return reply.matches("\\+\\d{1,18}") ? Long.parseLong(reply.substring(1)) : -1;
     } catch (IOException | RuntimeException e) {
       LOG.debug("Asking the master for its base: {}", e.toString());

@@ -98,7 +98,7 @@ final class SegmentFetcher {
   private final FetchPace pace;
 
   private volatile long fromOffset;
-private volatile long receivedFrom = Long.MAX_VALUE;
+  private volatile long receivedFrom = Long.MAX_VALUE;
   private volatile boolean isCancelled;
   private volatile @Nullable MasterConnection connection;
   private final AtomicReference<Progress> progress = new AtomicReference<>(Progress.ASKING);
@@ -143,11 +143,11 @@ private volatile long receivedFrom = Long.MAX_VALUE;
   }
 
   /** About the offset from which the stream has arrived, if segments came from their end. */
-long receivedFrom() {
-return receivedFrom;
-}
+  long receivedFrom() {
+    return receivedFrom;
+  }
 
-FetchPace pace() {
+  FetchPace pace() {
     return pace;
   }
 

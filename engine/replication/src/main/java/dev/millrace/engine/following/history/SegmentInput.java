@@ -29,7 +29,7 @@ final class SegmentInput implements AutoCloseable {
   }
 
   /** As {@link SegmentImport.Source#next}. */
-ByteBuffer next(long bytesMax) throws IOException {
+  ByteBuffer next(long bytesMax) throws IOException {
     int count = 0;
     while (count == 0) {
       count = input.read(buffer, 0, (int) Math.min(buffer.length, bytesMax));

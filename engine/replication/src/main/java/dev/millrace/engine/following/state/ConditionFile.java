@@ -79,12 +79,12 @@ public final class ConditionFile implements ReplicaCondition.ReasonStore, AutoCl
   }
 
   /** Whether the start has found a reason, which {@link #takeSaved} has yet to return. */
-public boolean hasSaved() {
-return saved != null;
-}
+  public boolean hasSaved() {
+    return saved != null;
+  }
 
-@Override
-public @Nullable String takeSaved() {
+  @Override
+  public @Nullable String takeSaved() {
     Saved before = saved;
     saved = null;
     if (kind == Kind.STUCK && before != null && streamOffset.getAsLong() > before.offset()) {

@@ -1,9 +1,5 @@
 package dev.millrace.engine.following.sync;
 
-import java.nio.channels.ReadableByteChannel;
-import dev.millrace.engine.snapshot.RdbReader;
-import java.util.Map;
-import java.util.HashMap;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.following.history.BaseFirst;
@@ -11,7 +7,11 @@ import dev.millrace.engine.following.history.BaseFirstObstacles;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.recovery.RdbHistory;
+import dev.millrace.engine.snapshot.RdbReader;
 import java.io.IOException;
+import java.nio.channels.ReadableByteChannel;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 sealed interface BaseInstall {
   /** Why the old dataset must not be flushed for the stored base; null if it may be. */
-@Nullable String refusalOfFlush() throws IOException, InterruptedException;
+  @Nullable String refusalOfFlush() throws IOException, InterruptedException;
 
   /** Why the loaded base must not become the dataset; null if it may. */
   @Nullable String refusal(RdbLoad base, boolean isFlushed) throws InterruptedException;

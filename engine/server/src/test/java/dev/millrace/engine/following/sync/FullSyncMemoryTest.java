@@ -51,7 +51,7 @@ class FullSyncMemoryTest extends SwitchFixture {
                 () -> directory,
                 new BackgroundThread(parts.core.jobs(), executor::submit)),
             parts.newBaseFirst(),
-new SecondDatasetRoom(() -> available));
+            new SecondDatasetRoom(() -> available));
     try (Region name = new Region(1)) {
       keys.setLong(name.address(), 1, Memory.hash(name.address(), 1), 1, Database.NO_EXPIRY);
     }

@@ -48,7 +48,7 @@ class FullSyncTest extends SwitchFixture {
                 () -> directory,
                 new BackgroundThread(parts.core.jobs(), executor::submit)),
             parts.newBaseFirst(),
-new SecondDatasetRoom(() -> Long.MAX_VALUE));
+            new SecondDatasetRoom(() -> Long.MAX_VALUE));
   }
 
   /** Receives an empty RDB on a separate thread, as the master link does. */
