@@ -381,11 +381,10 @@ public final class SegmentedLog implements AutoCloseable {
 
   /**
    * Continues the AOF at a later base of its own history, and leaves a gap before that ({@link
-   * LogGap}). The journal must have ended its last segment and stopped, and no {@link Pin} may be
-   * open.
+   * LogGap}). The journal must have ended its last segment and stopped.
    */
   public void continueAt(BaseDraft draft, ReplicationHistory history) throws IOException {
-    catalog.replace(before -> LogGap.open(catalog, before, draft.finish(), history));
+    catalog.extend(before -> LogGap.open(catalog, before, draft.finish(), history));
   }
 
   /** Closes the ledger. The journal must have stopped. */

@@ -368,6 +368,12 @@ public final class Catalog implements AutoCloseable {
 
   /** Switches to a replacement AOF. The journal must be stopped and no {@link Pin} may be open. */
   public void replace(AofFactory next) throws IOException {
+    Check.that(pinnedFrom() == Long.MAX_VALUE, "the log is still pinned");
+    extend(next);
+  }
+
+  /** As {@link #replace}, for an AOF that keeps all files, so a reader's late pin does no harm. */
+  public void extend(AofFactory next) throws IOException {
     deletions.runExclusively(() -> replaceFiles(next));
   }
 
@@ -375,7 +381,6 @@ public final class Catalog implements AutoCloseable {
     structure.lock();
     try {
       tail.requireNoWriter();
-      Check.that(pinnedFrom() == Long.MAX_VALUE, "the log is still pinned");
       // The next AOF may reuse the name of a file that is still to be deleted.
       deletions.finish();
       RecoveredLog found = next.of(segments.stored());

@@ -10,8 +10,9 @@
  *       that accept zstd.
  *   <li>{@code master-ahead}: receives the replication stream while a full sync arrives over a
  *       second connection.
- *   <li>{@code history-fetch}: fetches the master's older segments for absent replicas.
- *   <li>{@code base-fetch}: on a replica that is far behind, fetches and loads the master's base.
+ *   <li>{@code history-fetch}: fetches the master's older segments, for a gap or for absent
+ *       replicas. {@code history-store} verifies and fsyncs them.
+ *   <li>{@code base-query}: on a replica that is far behind, asks whether a base would come first.
  *   <li>{@code delayed-read}: on a delayed replica, reads the local AOF back.
  *   <li>{@code rdb-reader}, {@code log-decoder}: read ahead of the thread that loads a dataset (the
  *       executor, or the master link in a full sync), through a bounded queue ({@code WorkAhead}).

@@ -23,7 +23,13 @@ public final class Loading {
      */
     BESIDE,
     /** The old dataset is served while a full sync is loaded alongside it. */
-    ASYNC
+    ASYNC,
+
+    /**
+     * As {@link #ASYNC}, while the AOF moves on to a base that comes first. A change of role would
+     * now cost that AOF, so it is refused for these few fsyncs, as Redis does in any such load.
+     */
+    SWAP
   }
 
   /**
@@ -57,6 +63,11 @@ public final class Loading {
     memoryBytes = 0;
   }
 
+  /** Enters {@link Kind#SWAP}, unless clients are refused anyway. */
+  public void swap() {
+    kind = isBlocking() ? Kind.BLOCKING : Kind.SWAP;
+  }
+
   /** Ends the load, whether it succeeded or failed. */
   public void end() {
     kind = Kind.NONE;
@@ -83,14 +94,14 @@ public final class Loading {
 
   /**
    * Whether the current load prevents a promotion to master. True if the server has no dataset yet,
-   * or if a rollback is about to discard some of its writes.
+   * if a rollback is about to discard some of its writes, or during a {@link Kind#SWAP}.
    */
   public boolean preventsPromotion() {
-    return isInProgress() && !isAsync();
+    return isInProgress() && kind != Kind.ASYNC;
   }
 
   public boolean isAsync() {
-    return kind == Kind.ASYNC;
+    return kind == Kind.ASYNC || kind == Kind.SWAP;
   }
 
   public boolean isInProgress() {

@@ -50,7 +50,7 @@ public final class GapReaders {
     SegmentedLog log = aof.log();
     return log != null
             && stream.isFollowing()
-            && !log.gaps().isEmpty()
+            && log.oldestOffset() < log.retention().firstOffset()
             && isFetchExpected.getAsBoolean()
         ? log.oldestOffset()
         : Long.MAX_VALUE;

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
@@ -250,6 +251,21 @@ class BaseFirstTest {
     sleepMillis(5000);
     assertThat(outage.replica.client().text("GET", "old")).isEqualTo("1");
     assertThat(outage.replica.infoField("replication", "master_replid2")).isEqualTo(id);
+  }
+
+  @Simulated
+  @Test
+  void aPromotionInTheMiddleOfTheSwapIsRefusedAndCostsNoFile() {
+    Outage outage = new Outage();
+    SimulatedServer replica = outage.replica;
+    replica.disk.device().delayFsyncs(Duration.ofMillis(500));
+    replica.beginToFollow(outage.master.address());
+    eventually(() -> Files.exists(replica.logDirectory().resolve("gap-" + outage.leftAt)));
+
+    assertThat(replica.client().wire("REPLICAOF", "NO", "ONE")).startsWith("-LOADING");
+    assertThat(replica.client().text("GET", "old")).isEqualTo("1");
+    replica.disk.device().repair();
+    outage.assertCatchesUpHavingSkipped(outage.baseAt - outage.leftAt);
   }
 
   @Simulated

@@ -167,6 +167,7 @@ public final class BaseFirst implements Periodic {
         baseOffset,
         InfoWriter.human(baseOffset - baseFrom),
         baseFrom);
+    progressed();
     return true;
   }
 

@@ -122,6 +122,11 @@ sealed interface BaseInstall {
     }
 
     @Override
+    public boolean keepsOldFiles() {
+      return true;
+    }
+
+    @Override
     public void replaceOldLog(ReplicationHistory history) throws IOException {
       Objects.requireNonNull(oldLog()).continueAt(Objects.requireNonNull(store.base()), history);
     }

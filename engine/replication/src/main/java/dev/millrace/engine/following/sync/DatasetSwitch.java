@@ -59,6 +59,11 @@ public final class DatasetSwitch {
       return true;
     }
 
+    /** Whether the new AOF continues the old one after a gap. */
+    default boolean keepsOldFiles() {
+      return false;
+    }
+
     /** Replaces the old AOF, which must no longer have a writer or any readers (law L5). */
     void replaceOldLog(ReplicationHistory history) throws IOException;
   }
@@ -212,7 +217,7 @@ public final class DatasetSwitch {
       // the current AOF is the one that we planned to replace.
       if (aof.log() == log.oldLog()
           && log.canReplace(change().isFormerComplete())
-          && executor.call(() -> liveDataset.markDiverged(link))) {
+          && executor.call(() -> liveDataset.markDiverged(link, log.keepsOldFiles()))) {
         return Step.AWAIT_READERS;
       }
       if (executor.call(liveDataset::canKeepOldLog)) {

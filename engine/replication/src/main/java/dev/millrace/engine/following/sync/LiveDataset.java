@@ -189,12 +189,17 @@ public final class LiveDataset {
    * <p>If the switch is interrupted, the dataset stays marked as diverged. In that state, a
    * promotion starts a new AOF, and a new master is asked for a full sync.
    *
+   * @param keepsFiles whether the old AOF lives on in the new one, and is worth refusing a
+   *     promotion
    * @return false if the link is no longer current
    */
-  boolean markDiverged(MasterLink from) {
+  boolean markDiverged(MasterLink from, boolean keepsFiles) {
     boolean isCurrent = link.is(from);
     if (isCurrent) {
       condition.diverged();
+      if (keepsFiles) {
+        loading.swap();
+      }
     }
     return isCurrent;
   }
