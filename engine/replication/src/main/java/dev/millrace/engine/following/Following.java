@@ -30,7 +30,7 @@ import dev.millrace.engine.following.queue.CatchUpPace;
 import dev.millrace.engine.following.queue.MasterStreamQueue;
 import dev.millrace.engine.following.queue.ReplicaPosition;
 import dev.millrace.engine.following.queue.StreamPipes;
-import dev.millrace.engine.following.state.ConditionFile;
+import dev.millrace.engine.following.state.ConditionFiles;
 import dev.millrace.engine.following.stream.FailedCommands;
 import dev.millrace.engine.following.stream.MasterStream;
 import dev.millrace.engine.following.sync.DatasetSwitch;
@@ -124,8 +124,7 @@ public final class Following implements AutoCloseable {
   private final HistoryFetch historyFetch;
   private final MasterLinkSettings linkSettings;
   private final ObstacleReport obstacles;
-  private final ConditionFile stuckFile;
-  private final ConditionFile differsFile;
+  private final ConditionFiles conditionFiles;
   private final ApplyLimitFile limitFile;
   private final PartialBaseKeeper partialBase;
 
@@ -156,18 +155,11 @@ public final class Following implements AutoCloseable {
     executor = new ExecutorCalls(core.requests());
     rollbackProgress = new RollbackProgress(core.environment());
     ageWatch = newAgeWatch();
-    stuckFile = conditionFile(ConditionFile.Kind.STUCK, core, store, executor);
-    differsFile = conditionFile(ConditionFile.Kind.DIFFERS, core, store, executor);
+    conditionFiles = new ConditionFiles(core, store.stream()::offset, executor::submit);
     limitFile =
         new ApplyLimitFile(
             core.jobs(), config.persistence.logDirectory(), executor::submit, core.clock());
     partialBase = newPartialBaseKeeper();
-    if (config.persistence.appendonly.value()) {
-      // These two files remind a restarted replica that it lacks some of the master's writes. Use
-      // them only if the AOF is enabled. Servers without an AOF may share a directory, and would
-      // overwrite each other's files.
-      core.condition().persistIn(stuckFile, differsFile);
-    }
 
     Client master = dataset.newInternalClient(clients.nextId());
     clients.master(() -> LinkPeer.of(master, link.get()));
@@ -386,7 +378,7 @@ public final class Following implements AutoCloseable {
 
   /** Whether this replica was stuck, or lacked a write, when it stopped. Only during the load. */
   public boolean hadFault() {
-    return stuckFile.hasSaved() || differsFile.hasSaved();
+    return conditionFiles.hasSaved();
   }
 
   /** Creates what asks the configured master for its base during the start. */
@@ -539,8 +531,7 @@ public final class Following implements AutoCloseable {
         Math.min(storage.durability().durableOffset(), storage.store().stream().offset()));
     failover.endOfRound();
     ageWatch.update();
-    stuckFile.writeIfDue();
-    differsFile.writeIfDue();
+    conditionFiles.writeIfDue();
     partialBase.discardIfUnusable(role.master().isSet());
     // A promoted replica may still have writes in its AOF that MILLRACE APPLY UNTIL held back. A
     // restart must not apply them. So keep the limit on disk until a new base snapshot has replaced
@@ -571,8 +562,7 @@ public final class Following implements AutoCloseable {
     queue.close();
     ageWatch.close();
     historyFetch.cancel();
-    stuckFile.close();
-    differsFile.close();
+    conditionFiles.close();
     limitFile.close();
     partialBase.close();
   }
@@ -598,16 +588,5 @@ public final class Following implements AutoCloseable {
     // Only a full sync changes the facts, and it ends the stream that this trial checks.
     trial.sourceFacts(core.dataset().keyspace.sourceFacts());
     return trial;
-  }
-
-  private static ConditionFile conditionFile(
-      ConditionFile.Kind kind, Core core, StreamStore store, ExecutorCalls executor) {
-    return new ConditionFile(
-        kind,
-        core.jobs(),
-        core.config().persistence.logDirectory(),
-        store.stream()::offset,
-        executor::submit,
-        core.clock());
   }
 }

@@ -1,140 +1,32 @@
 package dev.millrace.engine.integration;
 
+import static dev.millrace.engine.integration.BaseFirstOutage.offsetOf;
+import static dev.millrace.engine.integration.BaseFirstOutage.state;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.engine.recovery.WriteTimesFile;
-import dev.millrace.engine.simulation.disk.Device;
 import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.RespClient;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.SplittableRandom;
-import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A replica that is far behind loads its master's base, and then fetches what it has missed. */
 @Tag("slow")
 class BaseFirstTest {
-  private static final int MISSED_WRITES = 300;
-  private static final String LIBRARY =
-      "#!lua name=jobs\nredis.register_function{function_name='seven', callback=function() return 7 end, flags={'no-writes'}}";
-
-  /** A master with a base near its end, and a replica that has missed the writes before it. */
-  private static final class Outage {
-    final SimulatedServer master;
-    final SimulatedServer replica;
-    final long leftAt;
-    final long baseAt;
-
-    Outage(String... directives) {
-      this(List.of(directives), _ -> {});
-    }
-
-    /** Both servers get the directives. {@code before} runs before the replica leaves. */
-    Outage(List<String> directives, Consumer<Outage> before) {
-      master = start(directives, "repl-backlog-size 16kb", "aof-segment-size 64kb");
-      replica = start(directives, "repl-skip-replay always");
-      replica.follow(master);
-      master.client().text("SET", "old", 1);
-      replica.awaitOffset(master);
-      before.accept(this);
-      replica.beginToFollow(SimulatedServer.NOWHERE);
-      leftAt = offsetOf(replica);
-      master.client().text("DEL", "old");
-      master.client().text("FUNCTION", "LOAD", LIBRARY);
-      for (int i = 0; i < MISSED_WRITES; i++) {
-        master.client().text("SELECT", i % 3);
-        master.client().text("INCR", "counter");
-        master.client().text("SET", "key:" + i % 50, "v".repeat(1000) + i);
-        sleepMillis(5);
-      }
-      baseAt = master.offset();
-      master.client().text("BGREWRITEAOF");
-      eventually(() -> master.log().contains("wrote an AOF base at offset " + baseAt));
-      master.client().text("INCR", "counter");
-    }
-
-    private static SimulatedServer start(List<String> shared, String... own) {
-      return SimulatedServer.start(
-          Stream.concat(Stream.of(own), shared.stream()).toArray(String[]::new));
-    }
-
-    /** Returns while the base is loading. */
-    void beginToLoad() {
-      replica.client().text("CONFIG", "SET", "key-load-delay", 20_000);
-      replica.beginToFollow(master.address());
-      eventually(() -> state(replica).equals("loading"));
-    }
-
-    /** Returns when the replica is current, and needs many seconds for the gap. */
-    void beginToFetch() {
-      replica.routeTo(master).bandwidth(20_000);
-      replica.follow(master);
-      replica.awaitEqual(master);
-      assertThat(state(replica)).isEqualTo("fetching");
-    }
-
-    void assertCatchesUpHavingSkipped(long bytes) {
-      replica.awaitEqual(master);
-      eventually(() -> state(replica).equals("none"));
-      assertThat(replica.infoNumber("replication", "repl_skipped_bytes")).isEqualTo(bytes);
-      assertThat(master.infoNumber("stats", "sync_full")).isLessThanOrEqualTo(1);
-      assertHasTheMastersStream();
-    }
-
-    /** Compares the bytes of the segments from the start of the stream up to the base. */
-    void assertHasTheMastersStream() {
-      assertThat(replica.infoNumber("replication", "log_first_byte_offset")).isEqualTo(1);
-      eventually(() -> streamOf(replica).length >= baseAt);
-      assertThat(Arrays.copyOf(streamOf(replica), (int) baseAt))
-          .isEqualTo(Arrays.copyOf(streamOf(master), (int) baseAt));
-      eventually(() -> !Files.exists(replica.logDirectory().resolve("gap-" + leftAt)));
-    }
-  }
-
-  private static byte[] streamOf(SimulatedServer server) {
-    ByteArrayOutputStream stream = new ByteArrayOutputStream();
-    try (Stream<Path> files = Files.list(server.logDirectory())) {
-      for (Path file : files.sorted().toList()) {
-        if (SegmentName.parse(file.getFileName().toString()).isPresent()) {
-          stream.write(Files.readAllBytes(file));
-        }
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    return stream.toByteArray();
-  }
-
-  private static String state(SimulatedServer replica) {
-    return replica.infoField("replication", "repl_skip_state");
-  }
-
-  private static long offsetOf(SimulatedServer replica) {
-    return replica.infoNumber("replication", "slave_repl_offset");
-  }
-
   @Simulated
   @Test
   void l2_theBaseReplacesTheExecutionAndTheAofEndsWithoutAGap() {
-    Outage outage = new Outage();
+    BaseFirstOutage outage = new BaseFirstOutage();
     SimulatedServer replica = outage.replica;
     replica.client().text("CONFIG", "RESETSTAT");
     replica.client().text("SAVE");
@@ -165,7 +57,7 @@ class BaseFirstTest {
   @Simulated
   @Test
   void theReplicaIsCurrentAndPromotableLongBeforeItsHistoryIsComplete() {
-    Outage outage = new Outage();
+    BaseFirstOutage outage = new BaseFirstOutage();
     outage.beginToFetch();
     outage.master.client().text("INCR", "counter");
     outage.replica.awaitEqual(outage.master);
@@ -183,7 +75,7 @@ class BaseFirstTest {
   @Simulated
   @Test
   void aCompressedLinkCarriesTheGapCompressed() {
-    Outage outage = new Outage("repl-compression zstd");
+    BaseFirstOutage outage = new BaseFirstOutage("repl-compression zstd");
     long before = outage.replica.infoNumber("stats", "total_net_repl_input_bytes");
     outage.replica.follow(outage.master);
     outage.assertCatchesUpHavingSkipped(outage.baseAt - outage.leftAt);
@@ -197,8 +89,8 @@ class BaseFirstTest {
   void l1_aChainedReplicaWaitsForTheGapAndNeedsNoFullSync(String skipReplay) {
     SimulatedServer chained =
         SimulatedServer.start("repl-skip-replay " + skipReplay, "repl-timeout 5");
-    Outage outage =
-        new Outage(
+    BaseFirstOutage outage =
+        new BaseFirstOutage(
             List.of("repl-ping-replica-period 1"),
             before -> {
               chained.follow(before.replica);
@@ -219,7 +111,8 @@ class BaseFirstTest {
   @Test
   void aPromotionEndsTheWaitOfAChainedReplicaWithAFullSync() {
     SimulatedServer chained = SimulatedServer.start();
-    Outage outage = new Outage(List.of(), before -> chained.follow(before.replica));
+    BaseFirstOutage outage =
+        new BaseFirstOutage(List.of(), before -> chained.follow(before.replica));
     outage.beginToFetch();
     eventually(() -> outage.replica.log().contains("waits for offset"));
 
@@ -231,7 +124,7 @@ class BaseFirstTest {
   @Simulated
   @Test
   void l5_whileTheBaseLoadsTheReplicaServesAndReportsItsOldDataset() {
-    Outage outage = new Outage();
+    BaseFirstOutage outage = new BaseFirstOutage();
     outage.beginToLoad();
     sleepMillis(1500);
     assertThat(outage.replica.client().text("GET", "old")).isEqualTo("1");
@@ -244,7 +137,7 @@ class BaseFirstTest {
   @Simulated
   @Test
   void aPromotionDuringTheLoadKeepsTheOldDatasetAndItsHistory() {
-    Outage outage = new Outage();
+    BaseFirstOutage outage = new BaseFirstOutage();
     String id = outage.master.infoField("replication", "master_replid");
     outage.beginToLoad();
     assertThat(outage.replica.client().text("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
@@ -256,7 +149,7 @@ class BaseFirstTest {
   @Simulated
   @Test
   void aPromotionInTheMiddleOfTheSwapIsRefusedAndCostsNoFile() {
-    Outage outage = new Outage();
+    BaseFirstOutage outage = new BaseFirstOutage();
     SimulatedServer replica = outage.replica;
     replica.disk.device().delayFsyncs(Duration.ofMillis(500));
     replica.beginToFollow(outage.master.address());
@@ -271,7 +164,7 @@ class BaseFirstTest {
   @Simulated
   @Test
   void aPromotionDuringTheFetchKeepsAllWritesAndTheFormerMasterRollsBackToIt() {
-    Outage outage = new Outage();
+    BaseFirstOutage outage = new BaseFirstOutage();
     SimulatedServer promoted = outage.replica;
     outage.beginToFetch();
     assertThat(promoted.client().text("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
@@ -291,7 +184,7 @@ class BaseFirstTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aRestartDuringTheFetchNeedsNothingFromTheGapAndGoesOn(boolean isKilled) {
-    Outage outage = new Outage();
+    BaseFirstOutage outage = new BaseFirstOutage();
     outage.beginToFetch();
     sleepMillis(6000);
     if (isKilled) {
@@ -310,7 +203,7 @@ class BaseFirstTest {
   @Simulated
   @Test
   void l3_theMasterKeepsTheGapThroughABrokenLinkAndARestartButNoLonger() {
-    Outage outage = new Outage();
+    BaseFirstOutage outage = new BaseFirstOutage();
     SimulatedServer master = outage.master;
     outage.beginToFetch();
     master.client().text("CONFIG", "SET", "aof-retention-size", "64kb");
@@ -328,7 +221,7 @@ class BaseFirstTest {
   @Simulated
   @Test
   void aMasterWithoutTheGapLeavesTheFormerFilesAndTheReplicaSaysSo() {
-    Outage outage = new Outage();
+    BaseFirstOutage outage = new BaseFirstOutage();
     SimulatedServer other = SimulatedServer.start();
     outage.beginToFetch();
     other.follow(outage.master);
@@ -348,7 +241,7 @@ class BaseFirstTest {
   @Simulated
   @Test
   void theFetchTakesOnlyWhatRetentionKeeps() {
-    Outage outage = new Outage();
+    BaseFirstOutage outage = new BaseFirstOutage();
     outage
         .replica
         .client()
@@ -369,7 +262,7 @@ class BaseFirstTest {
   @Simulated
   @Test
   void aSecondOutageDuringTheFetchAddsAGapAndBothClose() {
-    Outage outage = new Outage();
+    BaseFirstOutage outage = new BaseFirstOutage();
     SimulatedServer master = outage.master;
     outage.beginToFetch();
     outage.replica.beginToFollow(SimulatedServer.NOWHERE);
@@ -386,7 +279,7 @@ class BaseFirstTest {
   @Simulated
   @Test
   void theJoinedAofHasTheMastersTimesOfTheOutageAndItsOwnFromBefore() throws IOException {
-    Outage outage = new Outage(List.of(), _ -> sleepMillis(2000));
+    BaseFirstOutage outage = new BaseFirstOutage(List.of(), _ -> sleepMillis(2000));
     WriteTimesFile own = new WriteTimesFile(outage.replica.logDirectory());
     List<TimeMark> before = own.read(0, 100);
     sleepMillis(2000);
@@ -408,7 +301,7 @@ class BaseFirstTest {
   @ParameterizedTest
   @ValueSource(strings = {"MONITOR", "SUBSCRIBE news", "CONFIG SET repl-skip-replay no"})
   void anObstacleMakesItExecuteEverything(String command) {
-    Outage outage = new Outage();
+    BaseFirstOutage outage = new BaseFirstOutage();
     try (RespClient client = outage.replica.connect()) {
       client.text((Object[]) command.split(" ", -1));
       outage.replica.follow(outage.master);
@@ -419,7 +312,7 @@ class BaseFirstTest {
   @Simulated
   @Test
   void aDirectiveThatIsSetDuringTheLoadMakesItExecuteAfterAll() {
-    Outage outage = new Outage();
+    BaseFirstOutage outage = new BaseFirstOutage();
     outage.beginToLoad();
     outage.replica.client().text("CONFIG", "SET", "repl-skip-replay", "no");
     outage.assertCatchesUpHavingSkipped(0);
@@ -428,8 +321,9 @@ class BaseFirstTest {
   @Simulated
   @Test
   void aReplicaThatLoadsInPlaceKeepsItsFilesToo() {
-    Outage outage =
-        new Outage("repl-diskless-load disabled", "loading-process-events-interval-bytes 1024");
+    BaseFirstOutage outage =
+        new BaseFirstOutage(
+            "repl-diskless-load disabled", "loading-process-events-interval-bytes 1024");
     outage.replica.follow(outage.master);
     outage.assertCatchesUpHavingSkipped(outage.baseAt - outage.leftAt);
     assertThat(outage.replica.log()).contains("Flushing old data");
@@ -478,7 +372,8 @@ class BaseFirstTest {
   @Test
   void aChainedReplicaGetsNoFullSyncWhileTheTopMasterIsAway() {
     SimulatedServer chained = SimulatedServer.start();
-    Outage outage = new Outage(List.of(), before -> chained.follow(before.replica));
+    BaseFirstOutage outage =
+        new BaseFirstOutage(List.of(), before -> chained.follow(before.replica));
     outage.beginToFetch();
     eventually(() -> outage.replica.log().contains("waits for offset"));
     outage.master.kill();
@@ -493,7 +388,7 @@ class BaseFirstTest {
   @Simulated
   @Test
   void aLinkThatNeverCarriesAWholeSegmentMakesNoReaderWaitForEver() {
-    Outage outage = new Outage();
+    BaseFirstOutage outage = new BaseFirstOutage();
     outage.beginToFetch();
     outage.replica.routeTo(outage.master).bandwidth(2000);
     for (int i = 0; i < 12; i++) {
@@ -507,9 +402,9 @@ class BaseFirstTest {
   }
 
   /** An outage of a replica whose own files take ten seconds to load. */
-  private static Outage outageOfStoppedReplica() {
-    Outage outage =
-        new Outage(
+  private static BaseFirstOutage outageOfStoppedReplica() {
+    BaseFirstOutage outage =
+        new BaseFirstOutage(
             List.of(),
             before -> {
               for (int i = 0; i < 10_000; i++) {
@@ -524,7 +419,7 @@ class BaseFirstTest {
   @Simulated
   @Test
   void aRestartedReplicaDoesNotWaitForItsOwnFilesIfTheBaseArrivesSooner() {
-    Outage outage = outageOfStoppedReplica();
+    BaseFirstOutage outage = outageOfStoppedReplica();
     outage.master.stop();
     outage.master.restart();
     outage.replica.restart(outage.master.replicaOf(), "key-load-delay 1000");
@@ -542,7 +437,7 @@ class BaseFirstTest {
   @Simulated
   @Test
   void ifItsOwnFilesLoadSoonerItServesThemAndResumesTheBase() {
-    Outage outage = outageOfStoppedReplica();
+    BaseFirstOutage outage = outageOfStoppedReplica();
     outage.replica.routeTo(outage.master).bandwidth(2000);
     outage.replica.restart(outage.master.replicaOf(), "key-load-delay 200");
 
@@ -555,7 +450,7 @@ class BaseFirstTest {
   @Simulated
   @Test
   void l5_anyOtherAnswerDuringTheStartWaitsForTheOwnDataset() {
-    Outage outage = outageOfStoppedReplica();
+    BaseFirstOutage outage = outageOfStoppedReplica();
     SimulatedServer stranger = SimulatedServer.start();
     outage.replica.launch(stranger.replicaOf(), "key-load-delay 1000");
     sleepMillis(5000);
@@ -567,158 +462,9 @@ class BaseFirstTest {
   }
 
   @Simulated
-  @ParameterizedTest
-  @EnumSource(names = {"REPLICA_KILLED", "POWER_CUT", "MASTER_KILLED", "LINK_RESET"})
-  void l5_aFaultDuringSuchAStartEndsWithTheMastersDatasetAndStream(Fault fault) {
-    SplittableRandom random = new SplittableRandom(fault.name().hashCode());
-    for (long millis = 5; millis < 150; millis += 1 + random.nextLong(30)) {
-      Outage outage =
-          new Outage(
-              List.of(),
-              before ->
-                  before
-                      .master
-                      .client()
-                      .text("EVAL", "for i = 1, 3000 do redis.call('INCR', 'n') end", 0));
-      outage.replica.stop();
-      outage.replica.launch(outage.master.replicaOf(), "key-load-delay 200");
-      sleepMillis(millis);
-      inflict(fault, outage, random);
-
-      eventually(() -> outage.replica.infoNumber("persistence", "loading") == 0);
-      outage.replica.awaitEqual(outage.master);
-      eventually(() -> state(outage.replica).equals("none"));
-      outage.assertHasTheMastersStream();
-      outage.replica.close();
-      outage.master.close();
-    }
-  }
-
-  enum Fault {
-    REPLICA_KILLED,
-    POWER_CUT,
-    REPLICA_STOPPED,
-    MASTER_KILLED,
-    LINK_RESET,
-    OTHER_MASTER,
-    PROMOTION_IN_A_TRANSACTION,
-    HUNG_DISK,
-    FAILING_DISK,
-    FAILING_DISK_OF_MASTER,
-    AOF_OFF,
-    REWRITE,
-    SAVE,
-    REWRITE_OF_MASTER,
-    DELAY;
-
-    /** The others may end in a new AOF, or in a full sync if they interrupt the swap itself. */
-    boolean keepsHistory() {
-      return !EnumSet.of(
-              OTHER_MASTER,
-              PROMOTION_IN_A_TRANSACTION,
-              FAILING_DISK,
-              FAILING_DISK_OF_MASTER,
-              AOF_OFF)
-          .contains(this);
-    }
-  }
-
-  @Simulated
-  @ParameterizedTest
-  @EnumSource
-  void l5_aFaultAtAnyMomentEndsWithTheMastersDataset(Fault fault) {
-    SplittableRandom random = new SplittableRandom(fault.name().hashCode());
-    // The moments range from the handshake to the end of the fetch.
-    for (long millis = 0; millis < 300; millis += 1 + random.nextLong(1 + 2 * millis)) {
-      Outage outage = new Outage();
-      SimulatedServer replica = outage.replica;
-      replica.routeTo(outage.master).bandwidth(5_000_000);
-      replica.client().text("CONFIG", "SET", "key-load-delay", random.nextInt(2) * 500);
-      replica.beginToFollow(outage.master.address());
-      sleepMillis(millis);
-      inflict(fault, outage, random);
-
-      outage.master.client().text("INCR", "counter");
-      replica.awaitEqual(outage.master);
-      eventually(() -> state(replica).equals("none") || !fault.keepsHistory());
-      assertThat(replica.log()).doesNotContain("internal error", "unexpected error");
-      if (fault.keepsHistory()) {
-        outage.assertHasTheMastersStream();
-      }
-      eventually(() -> replica.infoField("persistence", "aof_last_write_status").equals("ok"));
-      replica.stop();
-      replica.restart(outage.master.replicaOf());
-      replica.awaitEqual(outage.master);
-      replica.close();
-      outage.master.close();
-    }
-  }
-
-  private static void inflict(Fault fault, Outage outage, SplittableRandom random) {
-    SimulatedServer master = outage.master;
-    SimulatedServer replica = outage.replica;
-    switch (fault) {
-      case REPLICA_KILLED, POWER_CUT -> {
-        replica.kill();
-        if (fault == Fault.POWER_CUT) {
-          replica.disk.cutPower(random);
-        }
-        replica.restart(master.replicaOf());
-      }
-      case REPLICA_STOPPED -> {
-        replica.stop();
-        replica.restart(master.replicaOf());
-      }
-      case MASTER_KILLED -> {
-        master.kill();
-        master.restart();
-      }
-      case LINK_RESET -> replica.routeTo(master).reset();
-      case OTHER_MASTER -> {
-        replica.beginToFollow(SimulatedServer.NOWHERE);
-        replica.beginToFollow(master.address());
-      }
-      case PROMOTION_IN_A_TRANSACTION -> {
-        replica.client().text("MULTI");
-        replica.client().text("REPLICAOF", "NO", "ONE");
-        assertThat(replica.client().text("EXEC")).isEqualTo("[OK]");
-        assertThat(replica.client().text("SET", "own", 1)).isEqualTo("OK");
-        replica.beginToFollow(master.address());
-      }
-      case HUNG_DISK -> forAWhile(replica, device -> device.hangAfter(0));
-      case FAILING_DISK -> forAWhile(replica, device -> device.fail(anyOperation(random)));
-      case FAILING_DISK_OF_MASTER -> {
-        forAWhile(master, device -> device.fail(anyOperation(random)));
-        eventually(() -> master.tryWrite("SET", "again", 1).contains("OK"));
-      }
-      case AOF_OFF -> replica.client().wire("CONFIG", "SET", "appendonly", "no");
-      case REWRITE -> replica.client().wire("BGREWRITEAOF");
-      case SAVE -> replica.client().wire("BGSAVE");
-      case REWRITE_OF_MASTER -> master.client().wire("BGREWRITEAOF");
-      case DELAY -> {
-        replica.client().text("CONFIG", "SET", "repl-apply-delay", 1);
-        sleepMillis(500);
-        replica.client().text("CONFIG", "SET", "repl-apply-delay", 0);
-        eventually(() -> !replica.info("replication").containsKey("repl_apply_state"));
-      }
-    }
-  }
-
-  private static Device.Operation anyOperation(SplittableRandom random) {
-    List<Device.Operation> all = List.of(Device.Operation.values());
-    return all.get(random.nextInt(all.size()));
-  }
-
-  private static void forAWhile(SimulatedServer server, Consumer<Device> fault) {
-    fault.accept(server.disk.device());
-    sleepMillis(3000);
-    server.disk.device().repair();
-  }
-
-  @Simulated
   @Test
   void aSentinelsSubscriptionIsNoObstacle() {
-    Outage outage = new Outage();
+    BaseFirstOutage outage = new BaseFirstOutage();
     try (RespClient sentinel = outage.replica.connect()) {
       sentinel.text("SUBSCRIBE", "__sentinel__:hello");
       outage.replica.follow(outage.master);
@@ -729,7 +475,7 @@ class BaseFirstTest {
   @Simulated
   @Test
   void aWritableReplicaKeepsItsOwnWrites() {
-    Outage outage = new Outage();
+    BaseFirstOutage outage = new BaseFirstOutage();
     outage.replica.client().text("CONFIG", "SET", "replica-read-only", "no");
     outage.beginToLoad();
     outage.replica.client().text("SET", "own", 1);
@@ -742,8 +488,9 @@ class BaseFirstTest {
   @ParameterizedTest
   @ValueSource(strings = {"swapdb", "disabled"})
   void l5_aBaseWithTheLocalWritesOfItsSenderIsNotUsed(String load) {
-    Outage outage =
-        new Outage("repl-diskless-load " + load, "loading-process-events-interval-bytes 1024");
+    BaseFirstOutage outage =
+        new BaseFirstOutage(
+            "repl-diskless-load " + load, "loading-process-events-interval-bytes 1024");
     SimulatedServer relay = SimulatedServer.start("replica-read-only no", "repl-skip-replay no");
     outage.replica.follow(outage.master);
     outage.replica.awaitOffset(outage.master);
