@@ -33,6 +33,7 @@ import dev.millrace.engine.following.queue.StreamPipes;
 import dev.millrace.engine.following.state.ConditionFiles;
 import dev.millrace.engine.following.stream.FailedCommands;
 import dev.millrace.engine.following.stream.MasterStream;
+import dev.millrace.engine.following.sync.BaseInstalls;
 import dev.millrace.engine.following.sync.DatasetSwitch;
 import dev.millrace.engine.following.sync.EarlyBase;
 import dev.millrace.engine.following.sync.FormerDataset;
@@ -61,6 +62,7 @@ import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.recovery.CommandTrial;
 import dev.millrace.engine.recovery.PluginCommands;
+import dev.millrace.engine.recovery.RacingLoad;
 import dev.millrace.engine.recovery.RdbAux;
 import dev.millrace.engine.recovery.RdbHistory;
 import dev.millrace.engine.replication.Failover;
@@ -155,7 +157,14 @@ public final class Following implements AutoCloseable {
     executor = new ExecutorCalls(core.requests());
     rollbackProgress = new RollbackProgress(core.environment());
     ageWatch = newAgeWatch();
-    conditionFiles = new ConditionFiles(core, store.stream()::offset, executor::submit);
+    conditionFiles =
+        new ConditionFiles(
+            config,
+            core.condition(),
+            core.jobs(),
+            store.stream()::offset,
+            executor::submit,
+            core.clock());
     limitFile =
         new ApplyLimitFile(
             core.jobs(), config.persistence.logDirectory(), executor::submit, core.clock());
@@ -336,17 +345,18 @@ public final class Following implements AutoCloseable {
         link,
         queue,
         position,
-        new FullSyncStarter(
-            config,
-            executor,
-            liveDataset,
-            dataset.keyspace,
-            aof,
-            datasetSwitch,
-            lostMaster,
-            partialBase,
-            baseFirst,
-            room),
+        new LinkFollower.Bases(
+            new FullSyncStarter(
+                config,
+                executor,
+                liveDataset,
+                dataset.keyspace,
+                aof,
+                datasetSwitch,
+                new BaseInstalls(lostMaster, baseFirst),
+                partialBase,
+                room),
+            baseFirst),
         new Rejoin(executor, replication::history, rollback),
         new MasterVetting(
             ageWatch,
@@ -357,7 +367,6 @@ public final class Following implements AutoCloseable {
             dataset.keyspace::sourceFacts,
             executor),
         repair,
-        baseFirst,
         executor);
   }
 
@@ -382,9 +391,12 @@ public final class Following implements AutoCloseable {
   }
 
   /** Creates what asks the configured master for its base during the start. */
-  public EarlyBase newEarlyBase() {
+  public RacingLoad newEarlyBase() {
     return new EarlyBase(
-        core,
+        core.environment(),
+        core.config(),
+        core.dataset(),
+        core.loading(),
         storage,
         baseFirst,
         datasets,
@@ -413,18 +425,8 @@ public final class Following implements AutoCloseable {
     }
     ageWatch.start(isReplica && log != null);
     if (isReplica && log != null && DelayAtStart.isEnabled(core.config())) {
-      if (offset < log.writtenOffset()) {
-        // Redis starts every AOF file in database 0, so it could load a segment into the wrong
-        // database. We cannot rule that out, because we have not replayed all segments. So mark
-        // every segment that does not begin with SELECT as unsafe for Redis to load.
-        log.stockBarrier().flagIfSelectMissing();
-      }
       storage.store().stream().databaseAtEnd(offset < log.writtenOffset() ? -1 : database);
-      delay.beginAt(
-          offset,
-          database,
-          DelayAtStart.arrivals(log, core.clock()),
-          saved.atStart(log.ledgerEvents().times(), offset, core.clock().wallMillis()));
+      DelayAtStart.resume(delay, log, offset, database, saved, core.clock());
     } else {
       storage.store().stream().databaseAtEnd(database);
     }

@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class LinkFollower implements MasterLink.Follower, BaseResumer {
 
+  /** The parts that take a master's base. */
+  record Bases(FullSyncStarter fullSyncs, BaseFirst baseFirst) {}
+
   private final StreamOwnership stream;
   private final CurrentLink link;
   private final MasterStreamQueue queue;
@@ -49,18 +52,17 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
       CurrentLink link,
       MasterStreamQueue queue,
       ReplicaPosition position,
-      FullSyncStarter fullSyncs,
+      Bases bases,
       Rejoin rejoin,
       MasterVetting vetting,
       SelfRepair repair,
-      BaseFirst baseFirst,
       ExecutorCalls executor) {
-    this.baseFirst = baseFirst;
     this.stream = stream;
     this.link = link;
     this.queue = queue;
     this.position = position;
-    this.fullSyncs = fullSyncs;
+    this.fullSyncs = bases.fullSyncs();
+    this.baseFirst = bases.baseFirst();
     this.rejoin = rejoin;
     this.vetting = vetting;
     this.repair = repair;

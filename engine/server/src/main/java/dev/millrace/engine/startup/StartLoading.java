@@ -10,11 +10,11 @@ import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.PausedExpiry;
 import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.following.Following;
-import dev.millrace.engine.following.sync.EarlyBase;
 import dev.millrace.engine.persistence.ForeignDumps;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.recovery.LoadProgress;
 import dev.millrace.engine.recovery.LoadedAt;
+import dev.millrace.engine.recovery.RacingLoad;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -39,7 +39,7 @@ public final class StartLoading implements LoadProgress {
   private final RedisLogImport redisLogImport;
   private final ForeignDumps dumps;
   private final RoleAtStart role;
-  private final EarlyBase earlyBase;
+  private final RacingLoad earlyBase;
   private final Loading loading;
   private final ReplicaCondition condition;
   private final PausedExpiry pausedExpiry;
@@ -50,7 +50,7 @@ public final class StartLoading implements LoadProgress {
   private long lastPollNanos;
   private int steps;
 
-  /** Whether the load of the own files races an {@link EarlyBase}. */
+  /** Whether the load of the own files races the master's base. */
   private enum Race {
     OFF,
     AWAITS_PORT,

@@ -10,6 +10,7 @@ import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.aof.directory.TemporaryNames;
 import dev.millrace.engine.simulation.disk.Device;
 import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
@@ -274,13 +275,13 @@ class HistoryFetchTest {
   @Simulated
   void aStopShouldWaitUntilACancelledFetchHasDeletedItsFiles() {
     SimulatedServer successor = joining(longOutage("repl-transfer-max-rate 20kb").master);
-    Path times = successor.logDirectory().resolve("ledger/times.older");
-    eventually(() -> Files.exists(times));
+    Path segment = successor.logDirectory().resolve(TemporaryNames.FETCHING.getFirst());
+    eventually(() -> Files.exists(segment));
     successor.disk.device().delay(Device.Operation.DELETE, Duration.ofMillis(500));
 
     successor.stop();
 
-    assertThat(times).doesNotExist();
+    assertThat(segment).doesNotExist();
   }
 
   @Test

@@ -86,10 +86,27 @@ public final class DelayAtStart {
         .orElse(-1);
   }
 
+  /** Lets a delayed replica go on from the offset and the database at which its load has ended. */
+  public static void resume(
+      Delay delay, SegmentedLog log, long offset, int database, ApplyLimit saved, Clock clock)
+      throws IOException {
+    if (offset < log.writtenOffset()) {
+      // Redis starts every AOF file in database 0, so it could load a segment into the wrong
+      // database. We cannot rule that out, because we have not replayed all segments. So mark
+      // every segment that does not begin with SELECT as unsafe for Redis to load.
+      log.stockBarrier().flagIfSelectMissing();
+    }
+    delay.beginAt(
+        offset,
+        database,
+        arrivals(log, clock),
+        saved.atStart(log.ledgerEvents().times(), offset, clock.wallMillis()));
+  }
+
   /**
    * Reads from the AOF's metadata when each part of the AOF was received, on the monotonic clock.
    */
-  public static ArrivalTimes arrivals(SegmentedLog log, Clock clock) throws IOException {
+  private static ArrivalTimes arrivals(SegmentedLog log, Clock clock) throws IOException {
     List<OffsetTime> known =
         log.ledgerEvents().times().stream()
             .map(one -> new OffsetTime(one.offset(), clock.fromWall(one.millis())))

@@ -1,6 +1,9 @@
 package dev.millrace.engine.following.state;
 
-import dev.millrace.engine.core.Core;
+import dev.millrace.engine.admin.FileJobs;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.core.ReplicaCondition;
+import java.nio.file.Path;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
@@ -15,24 +18,21 @@ public final class ConditionFiles implements AutoCloseable {
   private final ConditionFile differs;
 
   /** {@code offset} supplies the end of the replication stream. */
-  public ConditionFiles(Core core, LongSupplier offset, Executor executor) {
-    stuck = file(ConditionFile.Kind.STUCK, core, offset, executor);
-    differs = file(ConditionFile.Kind.DIFFERS, core, offset, executor);
+  public ConditionFiles(
+      Config config,
+      ReplicaCondition condition,
+      FileJobs jobs,
+      LongSupplier offset,
+      Executor executor,
+      LongSupplier clockMillis) {
+    Path log = config.persistence.logDirectory();
+    stuck = new ConditionFile(ConditionFile.Kind.STUCK, jobs, log, offset, executor, clockMillis);
+    differs =
+        new ConditionFile(ConditionFile.Kind.DIFFERS, jobs, log, offset, executor, clockMillis);
     // Servers without an AOF may share a directory, and would overwrite each other's files.
-    if (core.config().persistence.appendonly.value()) {
-      core.condition().persistIn(stuck, differs);
+    if (config.persistence.appendonly.value()) {
+      condition.persistIn(stuck, differs);
     }
-  }
-
-  private static ConditionFile file(
-      ConditionFile.Kind kind, Core core, LongSupplier offset, Executor executor) {
-    return new ConditionFile(
-        kind,
-        core.jobs(),
-        core.config().persistence.logDirectory(),
-        offset,
-        executor,
-        core.clock());
   }
 
   /** Whether either file exists. Only during the load. */

@@ -5,7 +5,8 @@ import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.resync.BaseFirstTerms;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
-import dev.millrace.engine.core.Core;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.following.history.BaseFirst;
 import dev.millrace.engine.following.history.BaseFirstObstacles;
@@ -15,6 +16,7 @@ import dev.millrace.engine.persistence.AofLifeCycle;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.recovery.LoadProgress;
 import dev.millrace.engine.recovery.LoadedAt;
+import dev.millrace.engine.recovery.RacingLoad;
 import dev.millrace.engine.recovery.RdbAux;
 import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
@@ -33,12 +35,14 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Owned by: executor thread, before its main loop starts.
  */
-public final class EarlyBase implements AutoCloseable {
+public final class EarlyBase implements RacingLoad {
   private static final Logger LOG = LoggerFactory.getLogger(EarlyBase.class);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private final Environment environment;
-  private final Core core;
+  private final Config config;
+  private final Dataset dataset;
+  private final Loading loading;
   private final Storage storage;
   private final BaseFirst baseFirst;
   private final KeyspaceSwap datasets;
@@ -48,14 +52,19 @@ public final class EarlyBase implements AutoCloseable {
 
   /** {@code links} creates an unstarted link to the configured master. */
   public EarlyBase(
-      Core core,
+      Environment environment,
+      Config config,
+      Dataset dataset,
+      Loading loading,
       Storage storage,
       BaseFirst baseFirst,
       KeyspaceSwap datasets,
       PartialBaseKeeper partialBase,
       Function<MasterLink.Follower, MasterLink> links) {
-    this.environment = core.environment();
-    this.core = core;
+    this.environment = environment;
+    this.config = config;
+    this.dataset = dataset;
+    this.loading = loading;
     this.storage = storage;
     this.baseFirst = baseFirst;
     this.datasets = datasets;
@@ -63,7 +72,7 @@ public final class EarlyBase implements AutoCloseable {
     this.links = links;
   }
 
-  /** Connects, if this replica may take a base first. Call once the listening port is known. */
+  @Override
   public void begin() {
     List<String> options = baseFirst.options();
     long offset = storage.store().stream().offset();
@@ -79,7 +88,7 @@ public final class EarlyBase implements AutoCloseable {
     }
   }
 
-  /** Whether the base is complete and verified, and the own load should give way to it. */
+  @Override
   public boolean hasArrived() {
     if (download == null || download.arrived() == null) {
       return false;
@@ -91,26 +100,22 @@ public final class EarlyBase implements AutoCloseable {
     return download != null;
   }
 
-  /**
-   * Replaces the part of the dataset that is loaded by the base that {@link #hasArrived}.
-   *
-   * @return null if that has failed. The dataset is then empty, and the own files must be loaded
-   */
+  @Override
   public @Nullable LoadedAt install(LoadProgress progress) throws InterruptedException {
     EarlyDownload.Arrived base = Objects.requireNonNull(Objects.requireNonNull(download).arrived());
-    EvictionPolicy policy = core.dataset().keyspace.evictionPolicy();
-    try (IncomingDataset empty = new IncomingDataset(environment, core.config(), policy)) {
+    EvictionPolicy policy = dataset.keyspace.evictionPolicy();
+    try (IncomingDataset empty = new IncomingDataset(environment, config, policy)) {
       datasets.exchange(empty, List.of());
     }
-    core.loading().begin(Loading.Kind.BLOCKING, base.bytes(), core.clock().getAsLong());
-    try (RdbLoad load = new RdbLoad(environment, core.config(), policy, base.bytes())) {
+    loading.begin(Loading.Kind.BLOCKING, base.bytes(), dataset.clock.getAsLong());
+    try (RdbLoad load = new RdbLoad(environment, config, policy, base.bytes())) {
       ReplicationHistory history =
           base.master().adoptedBy(baseFirst.history(), storage.store().stream().offset());
       load(base, load, history, progress);
       int database = RdbAux.selectedDatabase(load.loader.aux());
       continueAof(base, history, database);
       datasets.exchange(load.dataset, load.libraries);
-      core.dataset().loaded(load.loader.keysLoaded(), 0);
+      dataset.loaded(load.loader.keysLoaded(), 0);
       baseFirst.loaded(base.offset());
       return new LoadedAt(base.offset(), database);
     } catch (IOException | RuntimeException | OutOfMemoryError e) {

@@ -3,7 +3,6 @@ package dev.millrace.engine.following.sync;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.resync.BaseTrailer;
 import dev.millrace.engine.config.Config;
-import dev.millrace.engine.following.history.BaseFirst;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.keyspace.Keyspace;
@@ -26,9 +25,9 @@ public final class FullSyncStarter {
   private final Keyspace keyspace;
   private final CurrentAof aof;
   private final DatasetSwitch datasetSwitch;
-  private final LostMaster lostMaster;
+  private final BaseInstalls installs;
   private final PartialBaseKeeper partialBase;
-  private final BaseFirst baseFirst;
+
   private final SecondDatasetRoom room;
 
   /**
@@ -43,18 +42,16 @@ public final class FullSyncStarter {
       Keyspace keyspace,
       CurrentAof aof,
       DatasetSwitch datasetSwitch,
-      LostMaster lostMaster,
+      BaseInstalls installs,
       PartialBaseKeeper partialBase,
-      BaseFirst baseFirst,
       SecondDatasetRoom room) {
-    this.baseFirst = baseFirst;
     this.config = config;
     this.executor = executor;
     this.liveDataset = liveDataset;
     this.keyspace = keyspace;
     this.aof = aof;
     this.datasetSwitch = datasetSwitch;
-    this.lostMaster = lostMaster;
+    this.installs = installs;
     this.partialBase = partialBase;
     this.room = room;
   }
@@ -89,10 +86,7 @@ public final class FullSyncStarter {
             ? resumable
             : new OneShotBaseStore(
                 terms.log(), offer.offset(), () -> bufferDirectory(offer, terms));
-    BaseInstall install =
-        offer.link().isBaseFirst()
-            ? new BaseInstall.AfterGap(executor, baseFirst, offer, log)
-            : new BaseInstall.Replacing(executor, lostMaster, offer, log);
+    BaseInstall install = installs.of(executor, offer, log);
     return new FullSync(
         config, executor, liveDataset, offer, terms, room, log, datasetSwitch, install);
   }

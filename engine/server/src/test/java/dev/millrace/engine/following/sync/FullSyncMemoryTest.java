@@ -45,12 +45,13 @@ class FullSyncMemoryTest extends SwitchFixture {
             parts.dataset.keyspace,
             parts.store.log(),
             switching,
-            new LostMaster(parts.clients, parts.dataset.keyspace, parts.store, () -> 0),
+            new BaseInstalls(
+                new LostMaster(parts.clients, parts.dataset.keyspace, parts.store, () -> 0),
+                parts.newBaseFirst()),
             new PartialBaseKeeper(
                 parts.store.log(),
                 () -> directory,
                 new BackgroundThread(parts.core.jobs(), executor::submit)),
-            parts.newBaseFirst(),
             new SecondDatasetRoom(() -> available));
     try (Region name = new Region(1)) {
       keys.setLong(name.address(), 1, Memory.hash(name.address(), 1), 1, Database.NO_EXPIRY);

@@ -42,12 +42,13 @@ class FullSyncTest extends SwitchFixture {
             parts.dataset.keyspace,
             parts.store.log(),
             switching,
-            new LostMaster(parts.clients, parts.dataset.keyspace, parts.store, () -> 0),
+            new BaseInstalls(
+                new LostMaster(parts.clients, parts.dataset.keyspace, parts.store, () -> 0),
+                parts.newBaseFirst()),
             new PartialBaseKeeper(
                 parts.store.log(),
                 () -> directory,
                 new BackgroundThread(parts.core.jobs(), executor::submit)),
-            parts.newBaseFirst(),
             new SecondDatasetRoom(() -> Long.MAX_VALUE));
   }
 
