@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   REPLCONF segment-before ‹end›   +‹start› ‹stored bytes› ‹age in ms›, or +NONE
  *   PSYNC ‹ID› ‹end + 1› SEGMENT    newlines while the segment is verified
- *       [‹times up to›              +‹start› ‹stored bytes› ‹age in ms› [ZSTD], or +NONE alone
- *       [‹from› [ZSTD]]]            +‹offset› ‹ms› ‹origin›, for each time that is recorded
+ *       [‹times up to› [‹from›      +‹start› ‹stored bytes› ‹age in ms› [ZSTD] [REST], or +NONE
+ *       [‹bytes held› [ZSTD]]]]     +‹offset› ‹ms› ‹origin›, for each time that is recorded
  *                                   :‹CRC-32C of the plain bytes›
  *                                   the stored bytes
  *                                   newlines while the next one is verified
@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>The times are those from {@code start} up to the given offset, or else up to {@code end - 1}.
- * Nothing before {@code from} is sent. After {@code ZSTD}, the bytes come as a compressed stream,
- * in chunks that each follow a line {@code $‹length›}.
+ * Nothing before {@code from} is sent. {@code REST} confirms that the stored bytes which the
+ * replica holds are left out. After {@code ZSTD}, the bytes come as a compressed stream, in chunks
+ * that each follow a line {@code $‹length›}.
  *
  * <p>The second request is a PSYNC, so that only a user who may read the stream gets a segment.
  */
@@ -33,6 +34,7 @@ public final class SegmentProtocol {
   public static final String NONE = "NONE";
   public static final String ZSTD = "ZSTD";
 
+  private static final String REST = "REST";
   private static final String LATE = "LATE";
 
   /** Of an offer and of a time. A later release may add more. */
@@ -45,8 +47,13 @@ public final class SegmentProtocol {
     return offer.start() + " " + offer.storedBytes() + " " + offer.ageMillis();
   }
 
-  static String line(SegmentOffer offer, boolean isInChunks) {
-    return "+" + text(offer) + (isInChunks ? " " + ZSTD : "") + "\r\n";
+  static String line(SegmentOffer offer, boolean isInChunks, boolean isRest) {
+    return "+" + text(offer) + (isInChunks ? " " + ZSTD : "") + (isRest ? " " + REST : "") + "\r\n";
+  }
+
+  /** Whether only the rest of this offer's segment follows. */
+  public static boolean isRest(String offerLine) throws IOException {
+    return List.of(fields(offerLine)).contains(REST);
   }
 
   /** Whether the segment of this offer comes in compressed chunks. */

@@ -80,6 +80,12 @@ public final class SegmentTransfer implements TurnTaker {
     this.timesUpTo = timesUpTo;
   }
 
+  /** Leaves out so many of the stored bytes, which the receiver holds. Call before the start. */
+  public SegmentTransfer after(long heldBytes) {
+    sentBytes = Math.clamp(heldBytes, 0, export.offer().storedBytes());
+    return this;
+  }
+
   /** Queues for the first turn. Null means that the connection has closed. */
   public void start(@Nullable ReplicaSocket taken) {
     if (taken == null) {
@@ -130,7 +136,7 @@ public final class SegmentTransfer implements TurnTaker {
     if (!verified(out, export.verifyStep())) {
       return Stage.VERIFYING;
     }
-    out.queue(SegmentProtocol.line(export.offer(), compression != null));
+    out.queue(SegmentProtocol.line(export.offer(), compression != null, sentBytes > 0));
     return Stage.TIMES;
   }
 

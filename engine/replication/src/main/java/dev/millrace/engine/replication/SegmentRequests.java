@@ -67,9 +67,10 @@ final class SegmentRequests {
   void send(Call call, @Nullable ReplicationId id, long end) {
     long timesUpTo = call.argc() > 4 ? call.longArgument(4) : end - 1;
     long from = call.argc() > 5 ? call.longArgument(5) : 0;
+    long heldBytes = call.argc() > 6 ? call.longArgument(6) : 0;
     LinkCompression compression =
-        call.argc() > 6
-                && call.text(6).equalsIgnoreCase(SegmentProtocol.ZSTD)
+        call.argc() > 7
+                && call.text(7).equalsIgnoreCase(SegmentProtocol.ZSTD)
                 && settings.compresses()
             ? new LinkCompression(LinkCompression.BaseFormat.FRAMES, feeds.counters())
             : null;
@@ -89,7 +90,8 @@ final class SegmentRequests {
     start(
         connection,
         new SegmentTransfer(
-            fetcher, log, export, lastTime, compression, feeds.threads(), feeds.counters()));
+                fetcher, log, export, lastTime, compression, feeds.threads(), feeds.counters())
+            .after(heldBytes));
   }
 
   private static Connection idleConnection(Call call) {
@@ -146,7 +148,10 @@ final class SegmentRequests {
       waiting.end(client -> client.reply().ok());
     } else if (!waiting.isOver()) {
       if (connection.isOpen() && !connection.isClosing()) {
-        LOG.warn("Cannot send a file of the AOF to {}: {}", connection.remoteAddress(), failure);
+        LOG.info(
+            "A fetch of older AOF segments by {} has ended early: {}",
+            connection.remoteAddress(),
+            failure);
       }
       connection.close();
     }

@@ -387,17 +387,34 @@ class BaseFirstTest {
 
   @Simulated
   @Test
-  void aLinkThatNeverCarriesAWholeSegmentMakesNoReaderWaitForEver() {
+  void aRestartedReplicaReportsItsGapWhileItLoadsAndAPromotedOneLogsIt() {
+    BaseFirstOutage outage = new BaseFirstOutage();
+    SimulatedServer replica = outage.replica;
+    outage.beginToFetch();
+    replica.stop();
+    replica.routeTo(outage.master).bandwidth(2000);
+    replica.launch(outage.master.replicaOf(), "key-load-delay 20000");
+    sleepMillis(1000);
+    assertThat(replica.infoNumber("persistence", "loading")).isOne();
+    assertThat(state(replica)).isEqualTo("fetching");
+
+    eventually(() -> replica.infoNumber("persistence", "loading") == 0);
+    replica.client().text("REPLICAOF", "NO", "ONE");
+    eventually(
+        () -> replica.log().contains("lacks what it had missed from offset " + outage.leftAt));
+  }
+
+  @Simulated
+  @Test
+  void aLinkThatNeverCarriesAWholeSegmentStillClosesTheGap() {
     BaseFirstOutage outage = new BaseFirstOutage();
     outage.beginToFetch();
-    outage.replica.routeTo(outage.master).bandwidth(2000);
-    for (int i = 0; i < 12; i++) {
+    for (int i = 0; i < 60 && !state(outage.replica).equals("none"); i++) {
       outage.replica.routeTo(outage.master).reset();
-      sleepMillis(10_000);
+      sleepMillis(2500);
     }
-    assertThat(state(outage.replica)).isEqualTo("incomplete");
 
-    outage.replica.routeTo(outage.master).bandwidth(1_000_000);
+    assertThat(state(outage.replica)).isEqualTo("none");
     outage.assertCatchesUpHavingSkipped(outage.baseAt - outage.leftAt);
   }
 

@@ -148,7 +148,7 @@ class TransferFormsTest {
     write(master, 12 * MB);
     rewrite(master);
 
-    assertThat(master.log()).containsPattern("Cannot send a file of the AOF .*lack of free space");
+    assertThat(master.log()).containsPattern("A fetch of older AOF segments .*lack of free space");
     assertThat(master.infoNumber("clients", "blocked_clients")).isZero();
   }
 

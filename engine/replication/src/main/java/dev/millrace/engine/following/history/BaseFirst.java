@@ -256,8 +256,10 @@ public final class BaseFirst implements Periodic {
   @Override
   public void tick(long nowMillis) {
     MasterLink open = link.get();
-    List<OffsetRange> gaps = open == null ? List.of() : gaps();
-    if (gaps.isEmpty() || !sinceProgress.wasStarted()) {
+    // A replica has no link yet while it loads its own files.
+    boolean isReplica = obstacles.config().replication.replicaof.value().isSet();
+    List<OffsetRange> gaps = isReplica ? gaps() : List.of();
+    if (gaps.isEmpty() || open == null || !sinceProgress.wasStarted()) {
       progressed();
     } else if (sinceProgress.isOver(nowMillis)) {
       limited(
@@ -313,6 +315,11 @@ public final class BaseFirst implements Periodic {
         && state != SkipState.LOADING
         && log.gaps().isEmpty()) {
       LOG.info("This replica has fetched all that it had missed, and its AOF is complete");
+    } else if (next == SkipState.NONE && !gaps().isEmpty()) {
+      LOG.warn(
+          "This server is now a master, and its AOF lacks what it had missed from offset {} to {}. Restores and replicas cannot use that part unless it becomes a replica again.",
+          gaps().getFirst().start(),
+          gaps().getLast().end());
     }
     state = next;
     rate.restart();
@@ -329,7 +336,7 @@ public final class BaseFirst implements Periodic {
     out.field("repl_skip_left_bytes", leftBytes);
     out.field(
         "repl_skip_left_seconds",
-        leftBytes == 0
+        state == SkipState.NONE
             ? 0
             : bytesPerSecond > 0 ? (long) Math.ceil(leftBytes / bytesPerSecond) : -1);
     if (state == SkipState.INCOMPLETE) {

@@ -10,6 +10,7 @@ import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.following.delay.DelayAtStart;
 import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.following.link.LinkEnds;
+import dev.millrace.engine.following.link.LinkState;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.MasterLinkSettings;
 import dev.millrace.engine.following.link.PositionProbe;
@@ -30,7 +31,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs a {@link SegmentFetcher} while the AOF has a gap after a {@link BaseFirst} return, or the
  * {@link Coverage} shows that segments are missing, and reports on it. A fetcher is cancelled when
- * its link or AOF ends, and only a stop waits for it.
+ * its master or AOF is replaced, and only a stop waits for it.
  *
  * <p>Owned by: executor thread.
  */
@@ -68,6 +69,7 @@ public final class HistoryFetch implements Periodic {
   private String reportedObstacle = "";
   private @Nullable SegmentFetcher fetcher;
   private @Nullable LinkEnds fetcherLink;
+  private @Nullable MasterLink fetcherMaster;
   private long receivedBytes;
   private long retryAtMillis = Long.MIN_VALUE;
   private long pauseMillis = RETRY_MILLIS;
@@ -109,7 +111,7 @@ public final class HistoryFetch implements Periodic {
     }
     // A segment that has begun is completed, or a slow link might never carry one.
     long from = idle == null ? coverage.fetchFrom() : Coverage.NOTHING;
-    if (connection() != null && isLogUsable()) {
+    if ((connection() != null || fetcher != null) && isLogUsable()) {
       from = Math.min(from, baseFirst.gapStart());
     }
     if (fetcher != null) {
@@ -185,6 +187,7 @@ public final class HistoryFetch implements Periodic {
   private void start(long from, long nowMillis) {
     SegmentedLog log = storage.store().log().require();
     fetcherLink = connection();
+    fetcherMaster = link.get();
     receivedBytes = 0;
     FetchPace pace =
         new FetchPace(log.environment(), Objects.requireNonNull(link.get())::receivedOffset);
@@ -208,8 +211,15 @@ public final class HistoryFetch implements Periodic {
       @Nullable FetchState idle,
       long from,
       long nowMillis) {
-    if ((idle == FetchState.OFF && from == Coverage.NOTHING) || isNewLink() || !isLogUsable()) {
+    MasterLink open = link.get();
+    boolean isSameHistory =
+        open != null && open.equals(fetcherMaster) && open.state() != LinkState.SYNC;
+    if ((idle == FetchState.OFF && from == Coverage.NOTHING) || !isSameHistory || !isLogUsable()) {
       running.cancel();
+    } else if (connection() != null && isNewLink()) {
+      // What has broken the link may have left the fetcher's connection hanging.
+      fetcherLink = connection();
+      running.disconnect();
     }
     running.fetchFrom(from);
     running.pace().yieldToStream(isBehind(nowMillis));
@@ -271,7 +281,7 @@ public final class HistoryFetch implements Periodic {
       case null -> "the master's AOF does not hold it";
       case VOLUME -> "the volume has too little free space";
       case BAD_SEGMENT -> "a later segment here is missing or corrupt";
-      case SIZE, MEMORY, TIME -> "it is beyond " + limit.setting();
+      case SIZE, MEMORY, TIME -> "keeping it would exceed " + limit.setting();
     };
   }
 

@@ -18,11 +18,14 @@ import dev.millrace.engine.following.link.MasterLinkSettings;
 import dev.millrace.engine.persistence.WriteTimes;
 import dev.millrace.engine.recovery.WriteTimesFile;
 import dev.millrace.engine.replication.Coverage.FetchState;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +34,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Fetches the segments before the AOF's first one, newest first, on a connection of its own.
- * Another thread verifies, fsyncs and adds each segment while the next one arrives.
+ * Another thread verifies, fsyncs and adds each segment while the next one arrives. A segment
+ * resumes after a broken connection, or a slow link might never carry one.
  *
  * <p>Owned by: its own thread, {@code history-fetch}. Any thread may call the methods that are not
  * private.
@@ -40,6 +44,8 @@ final class SegmentFetcher {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentFetcher.class);
 
   private static final int NICE = 10;
+  private static final long RESUME_MILLIS_MAX = 30_000;
+  private static final long RESUME_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /**
    * Why a fetcher has ended.
@@ -163,11 +169,9 @@ final class SegmentFetcher {
   private void run() {
     Outcome result = new Outcome(FetchState.FAILING, "an internal error");
     try (target;
-        MasterConnection conn = MasterConnection.forFetching(master, settings, counters)) {
-      connection = conn;
-      requireNotCancelled();
-      conn.authenticate(settings.user(), settings.password());
-      result = fetchAll(conn);
+        Closeable _ = this::disconnect) {
+      connect();
+      result = fetchAll();
     } catch (IOException | RuntimeException e) {
       result = isCancelled ? Outcome.STOPPED : new Outcome(FetchState.FAILING, FileErrors.of(e));
     } finally {
@@ -175,20 +179,32 @@ final class SegmentFetcher {
     }
   }
 
-  private Outcome fetchAll(MasterConnection conn) throws IOException {
+  private void connect() throws IOException {
+    disconnect();
+    connection = MasterConnection.forFetching(master, settings, counters);
+    requireNotCancelled();
+    connection().authenticate(settings.user(), settings.password());
+  }
+
+  private MasterConnection connection() {
+    return Objects.requireNonNull(connection);
+  }
+
+  private Outcome fetchAll() throws IOException {
     try {
-      return receiveAll(conn);
+      return receiveAll();
     } finally {
       awaitAdded();
     }
   }
 
-  private Outcome receiveAll(MasterConnection conn) throws IOException {
+  private Outcome receiveAll() throws IOException {
     long end = target.end();
     long timesUpTo = firstTimesUpTo(end);
     for (long from = fromOffset; end > from; from = fromOffset, timesUpTo = end) {
       long gapStart = target.gapStart();
-      String described = conn.request("REPLCONF", SegmentProtocol.DESCRIBE, Long.toString(end));
+      String described =
+          connection().request("REPLCONF", SegmentProtocol.DESCRIBE, Long.toString(end));
       SegmentOffer expected = SegmentProtocol.parseOffer(described, end);
       if (expected == null) {
         return Outcome.NOT_HELD;
@@ -198,7 +214,7 @@ final class SegmentFetcher {
         return Outcome.of(limit, log.writtenOffset() - from);
       }
       // The master may have compressed or deleted the segment since.
-      String header = request(conn, Math.max(0, gapStart), end, timesUpTo);
+      String header = request(Math.max(0, gapStart), end, timesUpTo, 0);
       SegmentOffer offer = SegmentProtocol.parseOffer(header, end);
       if (offer == null) {
         return Outcome.NOT_HELD;
@@ -207,9 +223,9 @@ final class SegmentFetcher {
         throw new IOException("the master is of release 0.10.0, and sends only whole segments");
       }
       progress.compareAndSet(Progress.ASKING, Progress.RECEIVING);
-      try (SegmentInput input = new SegmentInput(conn, pace, SegmentProtocol.isInChunks(header))) {
-        receive(conn, offer, gapStart, input);
-        input.finish();
+      try (Body body = new Body(offer, header)) {
+        receive(offer, gapStart, body);
+        body.input.finish();
       }
       end = offer.start();
       if (end == gapStart) {
@@ -221,15 +237,15 @@ final class SegmentFetcher {
     return Outcome.STOPPED;
   }
 
-  private String request(MasterConnection conn, long from, long end, long timesUpTo)
-      throws IOException {
+  private String request(long from, long end, long timesUpTo, long heldBytes) throws IOException {
     Stream<Object> words =
-        Stream.of("PSYNC", id.hex(), end + 1, SegmentProtocol.SEND, timesUpTo, from);
-    return conn.request(
-        Stream.concat(
-                words, settings.compresses() ? Stream.of(SegmentProtocol.ZSTD) : Stream.empty())
-            .map(String::valueOf)
-            .toArray(String[]::new));
+        Stream.of("PSYNC", id.hex(), end + 1, SegmentProtocol.SEND, timesUpTo, from, heldBytes);
+    return connection()
+        .request(
+            Stream.concat(
+                    words, settings.compresses() ? Stream.of(SegmentProtocol.ZSTD) : Stream.empty())
+                .map(String::valueOf)
+                .toArray(String[]::new));
   }
 
   /**
@@ -240,8 +256,8 @@ final class SegmentFetcher {
     return Math.min(new WriteTimesFile(log.directory()).receivedUpTo(end), log.writtenOffset());
   }
 
-  private void receive(MasterConnection conn, SegmentOffer offer, long gapStart, SegmentInput input)
-      throws IOException {
+  private void receive(SegmentOffer offer, long gapStart, Body body) throws IOException {
+    MasterConnection conn = connection();
     WriteTimesFile own = new WriteTimesFile(log.directory());
     try (Arrival arrival = new Arrival(own.older(gapStart))) {
       boolean isOwnBetter = false;
@@ -253,17 +269,71 @@ final class SegmentFetcher {
           arrival.marks.add(mark);
         }
       }
-      double streamBytesPerByte = (double) (offer.end() - offer.start()) / offer.storedBytes();
+      String checksum = line;
       arrival.segment =
           target.receive(
               offer,
-              SegmentProtocol.parseChecksum(line),
-              leftBytes -> {
-                receivedFrom = offer.start() + (long) (leftBytes * streamBytesPerByte);
-                return input.next(leftBytes);
-              });
+              SegmentProtocol.parseChecksum(checksum),
+              leftBytes -> body.next(leftBytes, checksum));
       awaitAdded();
       arrival.handOver();
+    }
+  }
+
+  /** The stored bytes of a segment, from as many connections as they take. */
+  private final class Body implements AutoCloseable {
+    private final SegmentOffer offer;
+    SegmentInput input;
+
+    Body(SegmentOffer offer, String header) throws IOException {
+      this.offer = offer;
+      this.input = new SegmentInput(connection(), pace, SegmentProtocol.isInChunks(header));
+    }
+
+    ByteBuffer next(long leftBytes, String checksum) throws IOException {
+      double streamBytesPerByte = (double) (offer.end() - offer.start()) / offer.storedBytes();
+      receivedFrom = offer.start() + (long) (leftBytes * streamBytesPerByte);
+      try {
+        return input.next(leftBytes);
+      } catch (IOException e) {
+        long heldBytes = offer.storedBytes() - leftBytes;
+        long deadline = log.environment().monotonicMillis() + RESUME_MILLIS_MAX;
+        while (heldBytes > 0 && !isCancelled && log.environment().monotonicMillis() < deadline) {
+          try {
+            if (!resume(heldBytes, checksum)) {
+              break;
+            }
+            return input.next(leftBytes);
+          } catch (IOException again) {
+            LOG.debug("Resuming a segment: {}", again.toString());
+            log.environment().parkNanos(RESUME_PAUSE_NANOS);
+          }
+        }
+        throw e;
+      }
+    }
+
+    /** Returns false if the master cannot send the rest of the same file. */
+    private boolean resume(long heldBytes, String checksum) throws IOException {
+      connect();
+      String header = request(offer.start(), offer.end(), -1, heldBytes);
+      SegmentOffer again = SegmentProtocol.parseOffer(header, offer.end());
+      if (again == null
+          || again.start() != offer.start()
+          || again.storedBytes() != offer.storedBytes()
+          || !SegmentProtocol.isRest(header)
+          || !connection().line().equals(checksum)) {
+        return false;
+      }
+      SegmentInput broken = input;
+      input = new SegmentInput(connection(), pace, SegmentProtocol.isInChunks(header));
+      broken.close();
+      return true;
+    }
+
+    @Override
+    public void close() {
+      input.close();
     }
   }
 
@@ -334,6 +404,11 @@ final class SegmentFetcher {
   /** Makes the fetcher end soon, without the segment that it is receiving. */
   void cancel() {
     isCancelled = true;
+    disconnect();
+  }
+
+  /** Closes the connection. Unless the fetcher is cancelled, it resumes its segment on another. */
+  void disconnect() {
     MasterConnection conn = connection;
     if (conn != null) {
       try {

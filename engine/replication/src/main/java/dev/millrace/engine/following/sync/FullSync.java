@@ -164,7 +164,8 @@ final class FullSync implements MasterLink.Copy {
             : "The previous dataset is kept.";
     if (log.canBeResumed()) {
       LOG.warn(
-          "the full sync was interrupted after {} of {} bytes, and may be resumed there: {}. {}",
+          "the {} was interrupted after {} of {} bytes, and may be resumed there: {}. {}",
+          link.isBaseFirst() ? "transfer of the base" : "full sync",
           link.rdbBytesRead(),
           offer.bytes() < 0 ? "about " + offer.expectedBytes() : offer.bytes(),
           failure.getMessage(),
