@@ -157,14 +157,7 @@ public final class Following implements AutoCloseable {
     executor = new ExecutorCalls(core.requests());
     rollbackProgress = new RollbackProgress(core.environment());
     ageWatch = newAgeWatch();
-    conditionFiles =
-        new ConditionFiles(
-            config,
-            core.condition(),
-            core.jobs(),
-            store.stream()::offset,
-            executor::submit,
-            core.clock());
+    conditionFiles = newConditionFiles();
     limitFile =
         new ApplyLimitFile(
             core.jobs(), config.persistence.logDirectory(), executor::submit, core.clock());
@@ -239,6 +232,16 @@ public final class Following implements AutoCloseable {
     failover = masterSide.newFailover(role);
     obstacles = new ObstacleReport(link, role);
     historyFetch = newHistoryFetch();
+  }
+
+  private ConditionFiles newConditionFiles() {
+    return new ConditionFiles(
+        core.config(),
+        core.condition(),
+        core.jobs(),
+        storage.store().stream()::offset,
+        executor::submit,
+        core.clock());
   }
 
   private AgeWatch newAgeWatch() {
