@@ -1,5 +1,10 @@
 package dev.millrace.tools.restore;
 
+import static dev.millrace.engine.simulation.scenario.Restores.Outcome.FROM_MASTER;
+import static dev.millrace.engine.simulation.scenario.Restores.Outcome.FROM_REPLICA;
+import static dev.millrace.engine.simulation.scenario.Restores.Outcome.REFUSED;
+import static dev.millrace.engine.simulation.scenario.Restores.Outcome.REFUSED_WITHOUT_BASE_AT_ZERO;
+import static dev.millrace.engine.simulation.scenario.Restores.Outcome.SINGLE_KEY;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -27,24 +32,32 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class RestoreSimulationTest {
   private static final int DEFAULT_SEEDS = 10;
+  private static final int MORE_SEEDS = 150;
 
   @TempDir Path scratch;
 
   /** Takes the steps of {@code millrace restore}: into a directory, or as for {@code --into}. */
-  private static byte[] restore(Path source, long offset, @Nullable String key, Path scratch)
-      throws IOException {
-    RestorePoint point = Timeline.of(source).atOffset(offset);
-    if (key != null) {
-      return commandsOf(point, new KeySelection(null, List.of(key.getBytes(ISO_8859_1))));
+  private record Tool(Path scratch) implements Restores.Tool {
+    @Override
+    public long offsetAt(Path source, long millis) throws IOException {
+      return Timeline.of(source).atTime(millis).offset();
     }
-    Path restored = scratch.resolve("restored");
-    String _ = RestoredDirectory.write(point, restored, false, _ -> {}, null);
-    try {
-      return commandsOf(Timeline.of(restored).end(), KeySelection.all());
-    } catch (IOException e) {
-      throw new AssertionError("the restored directory does not load", e);
-    } finally {
-      LocalFiles.delete(restored);
+
+    @Override
+    public byte[] restore(Path source, long offset, @Nullable String key) throws IOException {
+      RestorePoint point = Timeline.of(source).atOffset(offset);
+      if (key != null) {
+        return commandsOf(point, new KeySelection(null, List.of(key.getBytes(ISO_8859_1))));
+      }
+      Path restored = scratch.resolve("restored");
+      String _ = RestoredDirectory.write(point, restored, false, _ -> {}, null);
+      try {
+        return commandsOf(Timeline.of(restored).end(), KeySelection.all());
+      } catch (IOException e) {
+        throw new AssertionError("the restored directory does not load", e);
+      } finally {
+        LocalFiles.delete(restored);
+      }
     }
   }
 
@@ -67,8 +80,7 @@ class RestoreSimulationTest {
   }
 
   private static Restores simulate(long first, int count, Path scratch) {
-    Restores restores =
-        new Restores((source, offset, key) -> restore(source, offset, key, scratch));
+    Restores restores = new Restores(new Tool(scratch));
     LongStream.range(first, first + count).forEach(restores::simulate);
     System.out.println("Restores: " + restores.outcomes());
     return restores;
@@ -77,15 +89,19 @@ class RestoreSimulationTest {
   @Test
   void aRestoreShouldEqualTheModelOrBeRefusedOutsideTheReportedPeriod() {
     assertThat(simulate(0, DEFAULT_SEEDS, scratch).outcomes())
-        .containsOnlyKeys(Restores.Outcome.values());
+        .containsKeys(FROM_MASTER, FROM_REPLICA, SINGLE_KEY, REFUSED, REFUSED_WITHOUT_BASE_AT_ZERO);
   }
 
   @Test
   @Tag("long")
   void restoresShouldEqualTheModelForMoreSeeds() {
     int count =
-        Integer.getInteger("millrace.seeds", System.getProperty("millrace.seed") == null ? 150 : 1);
-    simulate(Long.getLong("millrace.seed", DEFAULT_SEEDS), count, scratch);
+        Integer.getInteger(
+            "millrace.seeds", System.getProperty("millrace.seed") == null ? MORE_SEEDS : 1);
+    Restores restores = simulate(Long.getLong("millrace.seed", DEFAULT_SEEDS), count, scratch);
+    if (count >= MORE_SEEDS) {
+      assertThat(restores.outcomes()).containsOnlyKeys(Restores.Outcome.values());
+    }
   }
 
   /** Runs the default seeds with the classes of its own class loader. */

@@ -4,12 +4,16 @@ import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.core.BaseInfo;
 import dev.millrace.aof.files.WholeFile;
 import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.TimeMark;
+import dev.millrace.backlog.OffsetRange;
+import dev.millrace.engine.recovery.WriteTimesFile;
 import dev.millrace.engine.server.Insight;
 import dev.millrace.engine.simulation.disk.SimulatedDisk;
 import dev.millrace.engine.simulation.machine.World;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.FileSystem;
 import java.nio.file.Path;
 import java.util.EnumMap;
@@ -26,10 +30,14 @@ import org.jspecify.annotations.Nullable;
  * model. A refusal is allowed only before the oldest offset that the server reports, or if files
  * were lost.
  *
+ * <p>A replica that has taken a base first is also restored to before its outage, while the gap is
+ * open, and to a time inside the outage, once it has fetched that.
+ *
  * <p>Every other master begins from an RDB file, as after a migration.
  */
 public final class Restores {
   private static final int MIGRATED_KEYS = 20;
+  private static final int OUTAGE_SECONDS_MAX = 10;
 
   /** Values that reach a key by way of others, which random keys rarely do between two bases. */
   private static final PluginWorkload CHAINS =
@@ -49,6 +57,13 @@ public final class Restores {
      * @throws IOException if the tool refuses
      */
     byte[] restore(Path directory, long offset, @Nullable String key) throws IOException;
+
+    /**
+     * Returns the offset to which a restore to this time leads.
+     *
+     * @throws IOException if the tool refuses
+     */
+    long offsetAt(Path directory, long millis) throws IOException;
   }
 
   /** How a restore ended. */
@@ -56,6 +71,8 @@ public final class Restores {
     FROM_MASTER,
     FROM_REPLICA,
     SINGLE_KEY,
+    BEFORE_AN_OUTAGE,
+    INSIDE_AN_OUTAGE,
     REFUSED,
     /** Segment 0 is there, but the base that it continues has been removed. */
     REFUSED_WITHOUT_BASE_AT_ZERO
@@ -117,6 +134,7 @@ public final class Restores {
     private final Draw draw;
     private long dueNanos;
     private long probedBase;
+    private @Nullable OffsetRange outage;
 
     Sampler(World world, Deployment deployment, Model model, Member member, Draw draw) {
       this.world = world;
@@ -135,6 +153,7 @@ public final class Restores {
         return;
       }
       restoreWithoutBaseAtZero(server, log);
+      restoreAroundOutage(server, log);
       if (world.nanos() >= dueNanos) {
         dueNanos = world.nanos() + draw.millis(1000, 8000).toNanos();
         restoreRandomOffset(server, log);
@@ -152,8 +171,68 @@ public final class Restores {
       probedBase = bases.get(1).offset();
       SimulatedDisk copy = member.disk.snapshot();
       copy.remove(Member.AOF_DIRECTORY, new BaseName(0).fileName());
-      restore(
-          server, copy, draw.random().nextLong(probedBase), Outcome.REFUSED_WITHOUT_BASE_AT_ZERO);
+      long offset = draw.random().nextLong(probedBase);
+      restore(copy, offset, sourceOf(server), Outcome.REFUSED_WITHOUT_BASE_AT_ZERO);
+    }
+
+    /** Random moments rarely fall into a fetch, and random offsets rarely into what it brought. */
+    private void restoreAroundOutage(Insight server, SegmentedLog log) {
+      OffsetRange missed = outage;
+      if (missed == null && !log.gaps().isEmpty()) {
+        outage = log.gaps().getLast();
+        // Retention may have deleted the base that the former files need.
+        restore(member.disk.snapshot(), outage.start(), Outcome.BEFORE_AN_OUTAGE, Outcome.REFUSED);
+      } else if (missed != null && log.gaps().isEmpty()) {
+        outage = null;
+        if (server.storage().store().stream().isFollowing()
+            && log.oldestRestorableOffset() != -1
+            && log.oldestRestorableOffset() <= missed.start()
+            && !deployment.since(0, Event.ROLE_CHANGE, Event.REMOVAL, Event.LOST_TAIL)) {
+          restoreToTimesInside(missed);
+        }
+      }
+    }
+
+    /** Each second of the outage must lead to the offset to which it leads on the master. */
+    private void restoreToTimesInside(OffsetRange missed) {
+      Path own = member.disk.snapshot().mount().getPath(Member.AOF_DIRECTORY);
+      Path masters = deployment.master().disk.snapshot().mount().getPath(Member.AOF_DIRECTORY);
+      for (TimeMark mark : marksInside(masters, missed)) {
+        Model.Claim dataset = claim(own, mark.offset(), Outcome.INSIDE_AN_OUTAGE, null);
+        model.observe(
+            Tally.Check.RESTORE,
+            "a restore to %s from %s with %s has".formatted(mark, member, AofFiles.of(member)),
+            member.aof.id(),
+            mark.offset(),
+            (expected, scratch) -> {
+              String onMaster = offsetAt(masters, mark.millis());
+              String found = offsetAt(own, mark.millis());
+              if (!onMaster.equals("offset " + mark.offset())) {
+                // The master's clock has jumped, or its retention has deleted that time.
+                return "";
+              }
+              return found.equals(onMaster) ? dataset.against(expected, scratch) : "found " + found;
+            });
+      }
+    }
+
+    private static List<TimeMark> marksInside(Path directory, OffsetRange range) {
+      try {
+        return new WriteTimesFile(directory)
+            .read(range.start() + 1, OUTAGE_SECONDS_MAX).stream()
+                .filter(mark -> mark.offset() < range.end())
+                .toList();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    private String offsetAt(Path directory, long millis) {
+      try {
+        return "offset " + tool.offsetAt(directory, millis);
+      } catch (IOException refusal) {
+        return "no offset: " + refusal.getMessage();
+      }
     }
 
     private void restoreRandomOffset(Insight server, SegmentedLog log) {
@@ -173,16 +252,18 @@ public final class Restores {
         copy.remove(Member.AOF_DIRECTORY, new BaseName(log.bases().getLast().offset()).fileName());
         mayRefuse = true;
       }
-      restore(server, copy, offset, mayRefuse ? Outcome.REFUSED : null);
+      restore(copy, offset, sourceOf(server), mayRefuse ? Outcome.REFUSED : null);
+    }
+
+    private static Outcome sourceOf(Insight server) {
+      return server.storage().store().stream().isFollowing()
+          ? Outcome.FROM_REPLICA
+          : Outcome.FROM_MASTER;
     }
 
     /** A refusal counts as {@code refused}, and is a failure if that is null. */
     private void restore(
-        Insight server, SimulatedDisk copy, long offset, @Nullable Outcome refused) {
-      Outcome source =
-          server.storage().store().stream().isFollowing()
-              ? Outcome.FROM_REPLICA
-              : Outcome.FROM_MASTER;
+        SimulatedDisk copy, long offset, Outcome source, @Nullable Outcome refused) {
       String id = member.aof.id();
       model.observe(
           Tally.Check.RESTORE,
