@@ -186,6 +186,11 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} reaches too few Sentinels to fail {{ $labels.master_name }} over.'
+      - alert: MillraceTwoMasters
+        expr: millrace_two_masters > 0
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} sees two masters: a standby was promoted by hand, and the former master is up. Keep clients away from one, and make it a replica of the other (docs/standby.md).'
       - alert: MillraceNoLeader
         expr: max by (job, instance) (millrace_consensus_state{state!~"leading|following"}) unless on (job, instance) redis_loading_dump_file == 1
         for: 1m

@@ -17,7 +17,7 @@ own_data() {
   for file in ./*.rdb ./*.aof ./*/*.aof.manifest ./nodes*.conf ./nodes*.conf.lock ./change-stream.groups* \
     ./consensus.node ./consensus.clock ./votes ./votes.catching-up; do
     case $file in
-      *.manifest) [ ! -e "$file" ] || for part in "" .lock .age .differs .replicas .stuck .until; do own "${file%/*}$part"; done ;;
+      *.manifest) [ ! -e "$file" ] || for part in "" .lock .age .differs .promoted .replicas .stuck .until; do own "${file%/*}$part"; done ;;
       *) own "$file" ;;
     esac
   done

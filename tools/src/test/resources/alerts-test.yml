@@ -33,13 +33,14 @@ tests:
       - {series: 'redis_cluster_state{job="millrace",instance="a"}', values: 0+0x15}
       - {series: 'redis_sentinel_master_status{job="millrace",instance="a"}', values: 0+0x15}
       - {series: 'redis_sentinel_master_ckquorum_status{job="millrace",instance="a"}', values: 0+0x15}
+      - {series: 'millrace_two_masters{job="millrace",instance="a"}', values: 1+0x15}
       - {series: 'millrace_consensus_state{job="millrace",instance="a",state="searching"}', values: 1+0x15}
       - {series: 'millrace_voter_ready{job="millrace",instance="a"}', values: 0+0x15}
       - {series: 'millrace_tls_cert_expires_in_seconds{job="millrace",instance="a"}', values: 86400+0x15}
     promql_expr_test:
       - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 10m
-        exp_samples: [{labels: '{}', value: 25}]
+        exp_samples: [{labels: '{}', value: 26}]
 
   - name: no alert fires for a healthy server
     interval: 1m
@@ -70,6 +71,7 @@ tests:
       - {series: 'redis_cluster_state{job="millrace",instance="a"}', values: 1+0x15}
       - {series: 'redis_sentinel_master_status{job="millrace",instance="a"}', values: 1+0x15}
       - {series: 'redis_sentinel_master_ckquorum_status{job="millrace",instance="a"}', values: 1+0x15}
+      - {series: 'millrace_two_masters{job="millrace",instance="a"}', values: 0+0x15}
       - {series: 'millrace_consensus_state{job="millrace",instance="a",state="leading"}', values: 1+0x15}
       - {series: 'millrace_voter_ready{job="millrace",instance="a"}', values: 1+0x15}
       - {series: 'millrace_tls_cert_expires_in_seconds{job="millrace",instance="a"}', values: 2592000+0x15}

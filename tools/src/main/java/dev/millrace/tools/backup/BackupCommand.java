@@ -101,7 +101,7 @@ public final class BackupCommand implements Callable<Integer> {
       names = "--compress",
       description =
           "Receive the dataset and the stream compressed with zstd, if the server is a Millrace"
-              + " with repl-compression on.")
+              + " without repl-compression no.")
   private boolean compress;
 
   @Option(

@@ -54,6 +54,7 @@ final class ConfigCheck {
           "hide-user-data-from-log", "yes",
           "lazyfree-lazy-user-flush", "yes",
           "repl-backlog-size", "10485760",
+          "repl-compression", "no",
           "repl-rdb-channel", "no");
 
   @FunctionalInterface

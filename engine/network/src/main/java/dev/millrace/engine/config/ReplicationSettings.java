@@ -22,6 +22,8 @@ public final class ReplicationSettings {
    * Valkey it means LZ4.
    */
   public enum Compression {
+    /** Asks for no compression, but compresses for a Millrace peer that asks. */
+    AUTO,
     NO,
     YES,
     ZSTD
@@ -106,7 +108,7 @@ public final class ReplicationSettings {
   public final NumberDirective replApplyUntil;
 
   /**
-   * Compresses a replication link if both master and replica have this enabled at connect time. The
+   * Compresses a replication link if, at connect time, the replica asks and the master agrees. The
    * directive comes from Valkey 9.2.
    */
   public final ChoiceDirective<Compression> replCompression;
@@ -159,7 +161,7 @@ public final class ReplicationSettings {
     replLogMaxGapPercent = declare.integer("repl-log-max-gap-percent", 0, 0, INT_MAX);
     replStockReplicasPromotable = declare.bool("repl-stock-replicas-promotable", true);
     replTransferMaxRate = declare.memory("repl-transfer-max-rate", 0, 0, LONG_MAX);
-    replCompression = declare.choice("repl-compression", Compression.NO);
+    replCompression = declare.choice("repl-compression", Compression.AUTO);
     replSyncLess = declare.bool("repl-sync-less", false);
     replSkipReplay = declare.choice("repl-skip-replay", SkipReplay.AUTO);
     replApplyDelay = declare.integer("repl-apply-delay", 0, 0, INT_MAX);
@@ -184,8 +186,17 @@ public final class ReplicationSettings {
         declare.choice("propagation-error-behavior", PropagationErrorBehavior.IGNORE);
   }
 
-  /** Whether new replication links use zstd. May be called from any thread. */
-  public boolean compressesLinks() {
-    return replCompression.value() != Compression.NO;
+  /** Whether this server asks its master for zstd on a new link. Any thread. */
+  public boolean asksForCompression() {
+    return compressesFor(false);
+  }
+
+  /** Whether this server uses zstd on a new link to a peer that asks for it. Any thread. */
+  public boolean compressesFor(boolean isMillrace) {
+    return switch (replCompression.value()) {
+      case AUTO -> isMillrace;
+      case NO -> false;
+      case YES, ZSTD -> true;
+    };
   }
 }

@@ -72,7 +72,7 @@ public class ConfiguredLink implements MasterLinkSettings {
 
   @Override
   public final boolean compresses() {
-    return config.replication.compressesLinks();
+    return config.replication.asksForCompression();
   }
 
   @Override

@@ -52,6 +52,7 @@ public final class Failover {
   private final Clients clients;
   private final LongSupplier clockMillis;
   private final HandoverRule rule;
+  private final PromotedStandby standby;
   private State state = State.NONE;
   private @Nullable ReplicaOf target;
   // When to stop waiting for the target, in Unix milliseconds; 0 for no timeout.
@@ -63,8 +64,10 @@ public final class Failover {
       Role role,
       Clients clients,
       LongSupplier clockMillis,
-      HandoverRule rule) {
+      HandoverRule rule,
+      PromotedStandby standby) {
     this.rule = rule;
+    this.standby = standby;
     this.replication = replication;
     this.role = role;
     this.clients = clients;
@@ -159,6 +162,7 @@ public final class Failover {
     }
     if (accepted) {
       LOG.info("FAILOVER completed: the target is now the master");
+      standby.release("it has handed over by FAILOVER");
       end();
     } else {
       abort("Failover target rejected psync request");

@@ -13,9 +13,10 @@ import dev.millrace.engine.pubsub.MessageRoute;
  *
  * <p>Owned by: executor thread.
  */
-record MessagesInStream(ReplicaLinks replication) implements MessageRoute {
+record MessagesInStream(ReplicaLinks replication, PromotedStandby standby) implements MessageRoute {
   @Override
   public void forward(Call call, boolean toShard) {
+    standby.published(call);
     if (replication.replicas().anyEverAttached()) {
       call.propagateAnyway();
     }

@@ -24,8 +24,6 @@ import org.slf4j.LoggerFactory;
  */
 final class PromotableStockReplicas {
   private static final Logger LOG = LoggerFactory.getLogger(PromotableStockReplicas.class);
-  private static final String HELLO_CHANNEL = "__sentinel__:hello";
-
   // An ID may have any characters. Our own Sentinels have "millrace" before the last word.
   private static final Pattern SENTINEL_NAME = Pattern.compile("sentinel-.{8}-(cmd|pubsub)");
 
@@ -151,6 +149,6 @@ final class PromotableStockReplicas {
     }
     // An ACL rule or rename-command may deny a Sentinel its name.
     Subscriptions subscriptions = client.subscriptions();
-    return subscriptions != null && subscriptions.isOnlyTo(HELLO_CHANNEL);
+    return subscriptions != null && subscriptions.isOnlyTo(SentinelRequests.HELLO_CHANNEL);
   }
 }

@@ -93,7 +93,7 @@ final class ReplicaFeeds {
 
   /** Negotiates the compression of a link; null for a plain link. Executor thread. */
   @Nullable LinkCompression compressionFor(Replica replica, ReplicationOptions terms) {
-    if (!terms.compresses()
+    if (!terms.compressesFor(replica.options().has(Capability.MILLRACE))
         || !replica.options().has(Capability.ZSTD)
         || !replica.options().acknowledges()) {
       return null;

@@ -75,6 +75,7 @@ public final class ReplicationCommands implements CommandGroup {
   private final ReplicaLinks replication;
   private final Role role;
   private final Failover failover;
+  private final PromotedStandby standby;
   private final ShutdownProgress shutdown;
   private final LongFunction<StreamPosition> position;
   private final CommandHandler otherReplicas;
@@ -89,6 +90,7 @@ public final class ReplicationCommands implements CommandGroup {
       ReplicaLinks replication,
       Role role,
       Failover failover,
+      PromotedStandby standby,
       ShutdownProgress shutdown,
       LongFunction<StreamPosition> position,
       CommandHandler otherReplicas) {
@@ -96,6 +98,7 @@ public final class ReplicationCommands implements CommandGroup {
     this.replication = replication;
     this.role = role;
     this.failover = failover;
+    this.standby = standby;
     this.shutdown = shutdown;
     this.position = position;
   }
@@ -240,6 +243,7 @@ public final class ReplicationCommands implements CommandGroup {
               + " full sync. To accept the loss of that data, stop the writers and run REPLICAOF NO ONE on it.");
     }
     role.promote();
+    standby.promoted();
   }
 
   /** Rejects a sync during a failover or while the link to this server's own master is down. */
@@ -393,7 +397,7 @@ public final class ReplicationCommands implements CommandGroup {
     if (call.is(1, NO) && call.is(2, ONE)) {
       role.requireEndReached();
       role.promote();
-      call.reply().ok();
+      standby.replyToPromotion(call);
       return;
     }
     long port = call.longArgument(2, INVALID_PORT);
@@ -406,6 +410,7 @@ public final class ReplicationCommands implements CommandGroup {
       call.reply().simple("OK Already connected to specified master");
       return;
     }
+    standby.beforeDemotion(call);
     call.reply().ok();
     role.follow(master);
   }

@@ -31,8 +31,8 @@ public record ReplicationDirectives(ReplicationSettings directives, PersistenceS
   }
 
   @Override
-  public boolean compresses() {
-    return directives.compressesLinks();
+  public boolean compressesFor(boolean isMillrace) {
+    return directives.compressesFor(isMillrace);
   }
 
   /**

@@ -21,7 +21,7 @@ public interface ReplicationOptions {
   boolean rdbChannel();
 
   /** Whether a new link is compressed if the replica offers zstd. */
-  boolean compresses();
+  boolean compressesFor(boolean isMillrace);
 
   /** Whether {@code min-replicas-to-write} makes writes depend on replicas that are online. */
   boolean writesNeedReplicas();

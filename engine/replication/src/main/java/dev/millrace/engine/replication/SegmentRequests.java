@@ -71,7 +71,7 @@ final class SegmentRequests {
     LinkCompression compression =
         call.argc() > 7
                 && call.text(7).equalsIgnoreCase(SegmentProtocol.ZSTD)
-                && settings.compresses()
+                && settings.compressesFor(true)
             ? new LinkCompression(LinkCompression.BaseFormat.FRAMES, feeds.counters())
             : null;
     Connection connection = idleConnection(call);

@@ -44,6 +44,7 @@ public final class Serving implements AutoCloseable {
   private final LagWatch lags;
   private final ReplicaListCommand replicaList;
   private final MinReplicas minReplicas;
+  private final PromotedStandby standby;
 
   /** Creates the master side. Call before the threads of {@code storage} start. */
   public Serving(Core core, Storage storage) {
@@ -104,6 +105,9 @@ public final class Serving implements AutoCloseable {
     lags = new LagWatch(core.environment(), replication, settings);
     replicaList = new ReplicaListCommand(replication, lags);
     minReplicas = new MinReplicas(replication.replicas(), lags::lagMillis, settings);
+    standby =
+        new PromotedStandby(
+            config, core.dataset().call, core.clients(), core.jobs(), core.requests()::submit, core.clock());
     saver = new BackgroundThread(core.jobs(), core.requests()::submit);
     window =
         new OutageWindow(
@@ -135,6 +139,7 @@ public final class Serving implements AutoCloseable {
     replication.audit().restore(resyncs);
     core.clock().refresh();
     absences.restore(core.clock().getAsLong());
+    standby.restore();
   }
 
   /** Called once the dataset is loaded and replicas can be served. */
@@ -142,6 +147,7 @@ public final class Serving implements AutoCloseable {
     core.clock().refresh();
     core.dataset().call.datasetLoaded();
     absences.loaded(core.clock().getAsLong());
+    standby.loaded();
     // So that the age of the first writes is known too.
     lags.tick(core.clock().getAsLong());
   }
@@ -154,11 +160,15 @@ public final class Serving implements AutoCloseable {
     return minReplicas;
   }
 
+  public PromotedStandby standby() {
+    return standby;
+  }
+
   /** Creates the FAILOVER state machine. */
   public Failover newFailover(Role role) {
     HandoverRule rule =
         new HandoverRule(lags::lagMillis, core.config().replication.replicaMaxStaleness::value);
-    return new Failover(replication, role, core.clients(), core.clock(), rule);
+    return new Failover(replication, role, core.clients(), core.clock(), rule, standby);
   }
 
   /** The job that finds a base snapshot for each replica that is waiting for a full sync. */
@@ -177,12 +187,13 @@ public final class Serving implements AutoCloseable {
       absences.tick(role, now);
       lags.tick(now);
       replicaList.tick(now);
+      standby.save();
     };
   }
 
   /** Passes published messages to replicas. */
   public MessageRoute messages() {
-    return new MessagesInStream(replication);
+    return new MessagesInStream(replication, standby);
   }
 
   /** The replicas that a shutdown waits for. */
@@ -212,6 +223,7 @@ public final class Serving implements AutoCloseable {
                 replication,
                 role,
                 failover,
+                standby,
                 core.shutdown(),
                 offset -> position(role, offset),
                 call -> replicaList.run(call, self.get())),
@@ -253,7 +265,12 @@ public final class Serving implements AutoCloseable {
             minReplicas,
             failover,
             role,
-            replicaFields,
+            out -> {
+              replicaFields.write(out);
+              if (!role.isReplica()) {
+                standby.write(out);
+              }
+            },
             storage.writeTimes(),
             core.dataset());
     return new ReplicationInfo(facts, core.config().replication).section();
@@ -265,5 +282,6 @@ public final class Serving implements AutoCloseable {
     transfers.close();
     absences.close();
     saver.close();
+    standby.close();
   }
 }

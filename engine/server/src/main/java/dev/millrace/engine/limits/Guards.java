@@ -1,5 +1,6 @@
 package dev.millrace.engine.limits;
 
+import dev.millrace.engine.replication.PromotedStandby;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.following.RoleGuard;
 import dev.millrace.engine.pipeline.Gatekeeper;
@@ -12,12 +13,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class Guards implements Gatekeeper {
   private final RoleGuard role;
+  private final PromotedStandby standby;
   private final WriteGuard writes;
   private final MemoryGuard memory;
   private final HeapGuard heap;
 
-  Guards(RoleGuard role, WriteGuard writes, MemoryGuard memory, HeapGuard heap) {
+  Guards(RoleGuard role, PromotedStandby standby, WriteGuard writes, MemoryGuard memory, HeapGuard heap) {
     this.role = role;
+    this.standby = standby;
     this.writes = writes;
     this.memory = memory;
     this.heap = heap;
@@ -29,7 +32,10 @@ final class Guards implements Gatekeeper {
     if (refusal != null || asked == Context.TO_REPEAT) {
       return refusal;
     }
-    refusal = writes.refusal(command, asked);
+    refusal = standby.refusal(command);
+    if (refusal == null) {
+      refusal = writes.refusal(command, asked);
+    }
     if (refusal == null) {
       refusal = memory.refusal(command, asked);
     }

@@ -1,5 +1,6 @@
 package dev.millrace.engine.limits;
 
+import dev.millrace.engine.replication.PromotedStandby;
 import dev.millrace.engine.admin.MemoryCommands;
 import dev.millrace.engine.admin.info.InfoSection;
 import dev.millrace.engine.admin.info.MemoryInfo;
@@ -51,6 +52,7 @@ public final class Limits {
       ProcessMemory process,
       Storage storage,
       MinReplicas minReplicas,
+      PromotedStandby standby,
       CurrentLink link,
       Tracking tracking) {
     this.core = core;
@@ -97,7 +99,7 @@ public final class Limits {
         new WriteFitness(writes::refusalForDisk, storage::diskStatus, memory::wouldRefuseAsMaster);
     guards =
         new Guards(
-            new RoleGuard(link, core.condition(), core.loading(), settings), writes, memory, heap);
+            new RoleGuard(link, core.condition(), core.loading(), settings), standby, writes, memory, heap);
     memoryFacts =
         new MemoryFacts(
             process,

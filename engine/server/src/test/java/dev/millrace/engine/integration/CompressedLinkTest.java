@@ -180,7 +180,7 @@ class CompressedLinkTest {
       assertThat(replica.info("replication")).containsKey("master_link_compression");
       assertThat(master.info("replication")).doesNotContainKey("master_link_compression");
       assertThat(master.client().wire("CONFIG", "SET", "repl-compression", "gzip"))
-          .contains("must be one of the following: no, yes, zstd");
+          .contains("must be one of the following: auto, no, yes, zstd");
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.millrace.engine.following.state;
 
+import dev.millrace.engine.persistence.LineFile;
 import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.core.ReplicaCondition;
 import java.io.IOException;

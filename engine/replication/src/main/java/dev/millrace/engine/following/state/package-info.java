@@ -1,4 +1,4 @@
-/** The one-line files in which a replica keeps state across restarts. */
+/** The files in which a replica remembers across restarts that it lacks writes. */
 @NullMarked
 package dev.millrace.engine.following.state;
 

@@ -50,11 +50,13 @@ final class Candidacy {
   }
 
   /** Starts a failover in a new epoch. */
-  void begin(Master master, Cause cause) {
+  Failover begin(Master master, Cause cause) {
     votes.advanceEpoch(self.epoch + 1, master);
     events.emit(Level.WARNING, "+try-failover", master);
     votes.delay(master);
-    master.failover = new Failover(self.epoch, cause, clock.now());
+    Failover failover = new Failover(self.epoch, cause, clock.now());
+    master.failover = failover;
+    return failover;
   }
 
   /** Proceeds once this Sentinel is elected, or aborts on timeout. */
@@ -79,7 +81,8 @@ final class Candidacy {
       return;
     }
     long limit = Math.min(clock.period(Period.ELECTION), master.settings.failoverTimeout);
-    if (clock.since(master.failoverAt) > limit) {
+    if (clock.since(failover.isForced ? failover.stateSince : master.failoverAt) > limit) {
+      failover.obstacle = "this Sentinel cannot save its config file. Check server logs.";
       events.emit(Level.WARNING, "-failover-abort-not-elected", master);
       master.failover = null;
     } else if (votes.areSplit(master, failover.epoch)) {

@@ -44,7 +44,7 @@ final class Changes {
   }
 
   /** Registers the subcommands. */
-  void declare(SentinelQueries queries, Failovers failovers) {
+  void declare(SentinelQueries queries, Failovers failovers, TargetedFailovers targeted) {
     queries.addAsync("flushconfig", 1, (args, onReply) -> save(onReply));
     queries.addAsync("monitor", 5, this::monitor);
     queries.addAsync("remove", 2, (args, onReply) -> remove(queries.master(args), onReply));
@@ -53,18 +53,36 @@ final class Changes {
     queries.add("debug", -1, this::debug);
     queries.addAsync("reset", 2, (args, onReply) -> save(reset(args.getFirst()), onReply));
     queries.add("simulate-failure", -2, this::simulateFailure);
-    queries.add(
+    queries.addAsync(
         "failover",
         -2,
-        args -> {
-          boolean isCoordinated =
-              args.size() == 2 && args.getLast().equalsIgnoreCase("coordinated");
-          if (args.size() > 1 && !isCoordinated) {
-            throw new Refusal("Unknown failover option specified");
+        (args, onReply) -> {
+          if (args.size() == 4 && args.get(1).equalsIgnoreCase("to")) {
+            targeted.request(queries.master(args), args.get(2), port(args.get(3)), onReply);
+          } else {
+            Cause cause = cause(args.subList(1, args.size()));
+            failovers.force(queries.master(args), cause);
+            onReply.accept(SentinelQueries.OK);
           }
-          failovers.force(queries.master(args), isCoordinated ? Cause.COORDINATED : Cause.FORCED);
-          return SentinelQueries.OK;
         });
+  }
+
+  private static Cause cause(List<String> options) {
+    if (options.isEmpty()) {
+      return Cause.FORCED;
+    }
+    if (options.size() == 1 && options.getFirst().equalsIgnoreCase("coordinated")) {
+      return Cause.COORDINATED;
+    }
+    throw new Refusal("Unknown failover option specified");
+  }
+
+  private static int port(String text) {
+    long port = number(text, "Invalid port");
+    if (port < 1 || port > Address.MAX_PORT) {
+      throw new Refusal("Invalid port");
+    }
+    return (int) port;
   }
 
   /** Replies once the state is on disk. */

@@ -40,7 +40,10 @@ final class Corrections {
         && clock.since(replica.downSince) > wait
         && clock.since(replica.correctedAt) > clock.period(Period.INFO)
         && commands.follow(replica, replica.master().address)) {
-      events.emit(Level.NOTICE, type, replica);
+      // A promoted standby refuses. It is still asked, because that tells it of the other master.
+      if (!replica.isPromotedByHand()) {
+        events.emit(Level.NOTICE, type, replica);
+      }
       // Until its next report, a failover would refuse the replica as never synced.
       replica.infoRequestedAt = Clock.NEVER;
       replica.correctedAt = clock.now();

@@ -43,6 +43,10 @@ final class Description {
       case Master master -> {
         addServer(master, fields);
         addMaster(master, fields);
+        Replica second = TwoMasters.secondOf(master);
+        if (second != null) {
+          fields.add("second-master", names.of(second));
+        }
       }
       case Replica replica -> {
         addServer(replica, fields);
@@ -116,6 +120,9 @@ final class Description {
     fields.add("slave-priority", following.priority());
     fields.add("slave-repl-offset", following.offset());
     fields.add("replica-announced", following.isAnnounced() ? 1 : 0);
+    if (replica.isPromotedByHand()) {
+      fields.add("promoted-by-hand", 1);
+    }
   }
 
   /** Accumulates reply fields. All values are strings, including numbers. */

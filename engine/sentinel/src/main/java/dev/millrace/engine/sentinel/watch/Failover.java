@@ -54,7 +54,7 @@ final class Failover {
     MASTER_DOWN,
     /** SENTINEL FAILOVER: the replica is promoted even if the master does not hand over. */
     FORCED,
-    /** SENTINEL FAILOVER COORDINATED: aborted if the master does not hand over. */
+    /** SENTINEL FAILOVER with COORDINATED or TO: aborted if the master does not hand over. */
     COORDINATED
   }
 
@@ -62,6 +62,8 @@ final class Failover {
 
   /** True if an operator requested the failover, in which case no votes are needed. */
   final boolean isForced;
+
+  final long begunAt;
 
   long epoch;
 
@@ -74,6 +76,12 @@ final class Failover {
   long stateSince;
   Handover handover = Handover.NOT_ASKED;
 
+  /** What stands in the way, for the reply to an operator if the failover ends without a promotion. */
+  String obstacle = "another Sentinel's failover or SENTINEL RESET came first; check which server is the master";
+
+  /** The replica that an operator has named; null if this Sentinel chooses. */
+  @Nullable Replica target;
+
   /** The replica that becomes the master; null until it is chosen. */
   @Nullable Replica promoted;
 
@@ -81,6 +89,7 @@ final class Failover {
     this.epoch = epoch;
     this.cause = cause;
     this.isForced = cause != Cause.MASTER_DOWN;
+    this.begunAt = now;
     this.stateSince = now;
   }
 

@@ -7,6 +7,8 @@ import dev.millrace.engine.statefile.StateFileWriter;
 
 /** Drives the failover state machine. */
 final class Failovers {
+  static final String IN_PROGRESS = "-INPROG Failover already in progress";
+
   private final World world;
   private final Self self;
   private final StateFileWriter stateFile;
@@ -58,18 +60,39 @@ final class Failovers {
    * @throws Refusal if that is not possible
    */
   void force(Master master, Cause cause) {
-    if (master.failover != null) {
-      throw new Refusal("-INPROG Failover already in progress");
-    }
-    if (cause == Cause.COORDINATED && (master.isDown || master.link.isBroken())) {
-      throw new Refusal("-NOGOODPRIMARY The master is down, so it cannot coordinate a failover");
-    }
+    requireReady(master, cause);
     if (!promotion.isPossible(master, cause)) {
       promotion.explainRefusal(master);
       throw new Refusal("-NOGOODSLAVE No suitable replica to promote");
     }
+    master.pollNow();
+    begin(master, cause);
+  }
+
+  /** Starts a coordinated failover to a replica that is known to be fit. */
+  Failover handOver(Replica target) {
+    Master master = target.master();
+    long lastAttempt = master.failoverAt;
+    Failover failover = begin(master, Cause.COORDINATED);
+    failover.target = target;
+    // If the handover fails, it must not postpone the replacement of a master that dies.
+    master.failoverAt = lastAttempt;
+    return failover;
+  }
+
+  private Failover begin(Master master, Cause cause) {
     world.log(Level.WARNING, "Executing user requested FAILOVER of '" + master.name() + "'");
-    candidacy.begin(master, cause);
+    return candidacy.begin(master, cause);
+  }
+
+  /** Refuses a manual failover that cannot start, whichever replica it would promote. */
+  static void requireReady(Master master, Cause cause) {
+    if (master.failover != null) {
+      throw new Refusal(IN_PROGRESS);
+    }
+    if (cause == Cause.COORDINATED && (master.isDown || master.link.isBroken())) {
+      throw new Refusal("-NOGOODPRIMARY The master is down, so it cannot coordinate a failover");
+    }
   }
 
   /** Advances the failover based on a replica's INFO report. */

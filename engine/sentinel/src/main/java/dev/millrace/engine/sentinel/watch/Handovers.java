@@ -16,6 +16,8 @@ final class Handovers {
 
   private static final long REPLY_TIMEOUT = 2_000;
 
+  static final String MASTER_LOST = "the master has stopped replying";
+
   private final Clock clock;
   private final Events events;
   private final InstanceCommands commands;
@@ -36,10 +38,17 @@ final class Handovers {
       failover.handover = isPossible ? Handover.ASKED : Handover.REFUSED;
       if (isPossible) {
         ask(master, failover);
+      } else {
+        failover.obstacle = MASTER_LOST;
       }
     } else if (failover.handover == Handover.ASKED
         && (!isPossible || clock.since(failover.stateSince) > REPLY_TIMEOUT)) {
-      refuse(master, failover, "no answer");
+      if (failover.cause == Failover.Cause.COORDINATED) {
+        // The master may be handing over, and only its reply be lost. The replica's role will tell.
+        failover.handover = Handover.AGREED;
+      } else {
+        refuse(master, failover, "no answer");
+      }
     }
     return failover.handover == Handover.ASKED;
   }
@@ -73,6 +82,7 @@ final class Handovers {
 
   private void refuse(Master master, Failover failover, String why) {
     failover.handover = Handover.REFUSED;
+    failover.obstacle = why;
     events.emit(Level.NOTICE, "-handover", master, "#" + why);
   }
 

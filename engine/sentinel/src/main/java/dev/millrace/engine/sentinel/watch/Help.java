@@ -18,8 +18,9 @@ final class Help {
           Changes internal periods and timeouts, in milliseconds. Without arguments, lists them.
       GET-MASTER-ADDR-BY-NAME <master-name>
           The host and port to which clients should write.
-      FAILOVER <master-name>
-          Promotes a replica now, without an election.
+      FAILOVER <master-name> [COORDINATED | TO <host> <port>]
+          Promotes a replica now, without an election. With an option, only if no write is
+          lost. TO names the replica, and replies once it is the master.
       FLUSHCONFIG
           Saves this Sentinel's state in its configuration file.
       INFO-CACHE <master-name>

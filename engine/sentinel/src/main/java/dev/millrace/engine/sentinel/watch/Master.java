@@ -103,6 +103,17 @@ final class Master extends Server {
     return failover != null && failover.state.hasNewMaster() ? failover.chosen().address : address;
   }
 
+  /** Polls this master and its replicas at the next tick, and reconnects to those that were lost. */
+  void pollNow() {
+    infoRequestedAt = Clock.NEVER;
+    for (Replica replica : replicas) {
+      replica.infoRequestedAt = Clock.NEVER;
+      if (replica.link.isBroken()) {
+        replica.link.triedAt = Clock.NEVER;
+      }
+    }
+  }
+
   /** The replica at an address; null when there is none. */
   @Nullable Replica replicaAt(Address where) {
     for (Replica replica : replicas) {

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param startedEmpty whether all data is known to have been written since startup
  * @param savesReplacedData whether the server backs up its dataset before another master's data
  *     replaces it
+ * @param isPromotedByHand whether it is a master that refuses to be demoted by a Sentinel
  * @param hasMoreIds whether the server has had more replication IDs than the two in INFO
  * @param allIds all of the server's replication IDs, once they have been queried
  */
@@ -27,9 +28,10 @@ record Origin(
     long uptimeMillis,
     boolean startedEmpty,
     boolean savesReplacedData,
+    boolean isPromotedByHand,
     boolean hasMoreIds,
     @Nullable ReplicationHistory allIds) {
-  static final Origin UNKNOWN = new Origin("", false, false, -1, false, false, false, null);
+  static final Origin UNKNOWN = new Origin("", false, false, -1, false, false, false, false, null);
 
   private static final int IDS_IN_INFO = 2;
 
@@ -48,6 +50,7 @@ record Origin(
         // because Millrace adds another ID whenever it loads one.
         !mayBeFromDisk || (loadedNoRdb && ids == 1),
         Numbers.leading(fields.getOrDefault("repl_keep_replaced_datasets", "")) > 0,
+        "1".equals(fields.get("promoted_by_hand")),
         ids > IDS_IN_INFO,
         null);
   }
@@ -62,6 +65,7 @@ record Origin(
         uptimeMillis,
         startedEmpty,
         savesReplacedData,
+        isPromotedByHand,
         hasMoreIds,
         ReplicationHistory.parse(items.stream().map(Origin::text).toList()));
   }

@@ -1,5 +1,6 @@
 package dev.millrace.engine.sentinel.watch;
 
+import java.util.List;
 import dev.millrace.engine.promotion.PromotionRefusal;
 import dev.millrace.engine.sentinel.watch.Failover.Handover;
 import dev.millrace.engine.sentinel.watch.Failover.State;
@@ -23,28 +24,52 @@ final class Promotion {
 
   /** True when there is a replica that could become the master. */
   boolean isPossible(Master master, Failover.Cause cause) {
-    return choice.best(master, cause) != null;
+    return !choice.ranking(master, cause).isEmpty();
   }
 
   void choose(Master master, Failover failover) {
-    long pingPeriod = clock.period(Period.PING);
-    // Wait briefly for a recent INFO reply from each replica. If the master is down, only replies
-    // received after its failure count, because earlier replies may not show the final offsets.
-    long fresh = master.isDown ? master.downSince : failover.stateSince - pingPeriod;
-    if (clock.since(failover.stateSince) <= pingPeriod
-        && !ReplicaChoice.haveAllReported(master, fresh)) {
+    Replica target = failover.target;
+    if (target != null) {
+      select(failover, target, "the operator named it");
       return;
     }
-    Replica best = choice.best(master, failover.cause);
-    if (best == null) {
+    if (clock.since(failover.stateSince) <= clock.period(Period.PING)
+        && !areReportsRecent(master, failover)) {
+      return;
+    }
+    List<Replica> ranking = choice.ranking(master, failover.cause);
+    if (ranking.isEmpty()) {
       explainRefusal(master);
       abort(master, "-failover-abort-no-good-slave");
       return;
     }
-    events.emit(Level.WARNING, "+selected-slave", best);
-    failover.promoted = best;
+    Replica best = ranking.getFirst();
+    select(failover, best, choice.advantage(ranking, 1));
+    for (Replica other : master.replicas) {
+      int rank = ranking.indexOf(other);
+      if (rank != 0) {
+        String why = rank < 0 ? choice.obstacle(other) : "the chosen replica ranks first: " + choice.advantage(ranking, rank);
+        events.emit(Level.NOTICE, "-failover-choice", other, "#" + why);
+      }
+    }
+  }
+
+  private static boolean areReportsRecent(Master master, Failover failover) {
+    // Replies from before the master's failure may not show the final offsets.
+    if (master.isDown) {
+      return ReplicaChoice.haveAllReported(master, master.downSince);
+    }
+    // An operator has often just changed a priority, or started the replica that is to take over.
+    return master.replicas.stream()
+        .allMatch(one -> !one.isDown && !one.link.isBroken() && one.reportedAt >= failover.begunAt);
+  }
+
+  private void select(Failover failover, Replica replica, String why) {
+    events.emit(Level.WARNING, "+selected-slave", replica);
+    events.emit(Level.NOTICE, "+failover-choice", replica, "#" + why);
+    failover.promoted = replica;
     failover.enter(State.SEND_SLAVEOF_NOONE, clock.now());
-    events.emit(Level.NOTICE, "+failover-state-send-slaveof-noone", best);
+    events.emit(Level.NOTICE, "+failover-state-send-slaveof-noone", replica);
   }
 
   /** Logs why each reachable replica was rejected for promotion. */
@@ -81,6 +106,7 @@ final class Promotion {
       abortIfLate(master, failover);
     } else if (master.isDown) {
       failover.handover = Handover.REFUSED;
+      failover.obstacle = Handovers.MASTER_LOST;
       failover.enter(State.SEND_SLAVEOF_NOONE, clock.now());
     } else if (handovers.isOverdue(master, failover)) {
       handovers.cancel(master, failover);

@@ -57,6 +57,9 @@ final class Replica extends Server {
 
   String listedHost;
 
+  /** Whether {@link TwoMasters} has reported this server. */
+  boolean isSecondMaster;
+
   private final Master master;
 
   Replica(Master master, Address address, Link link, long now) {
@@ -69,6 +72,11 @@ final class Replica extends Server {
   /** Whether the current failover has selected this replica. */
   boolean isPromoted() {
     return master.failover != null && master.failover.promoted == this;
+  }
+
+  /** Whether it is a standby that an operator has promoted, which refuses to become a replica. */
+  boolean isPromotedByHand() {
+    return report.origin().isPromotedByHand();
   }
 
   /** False once the replica has been removed from monitoring. */

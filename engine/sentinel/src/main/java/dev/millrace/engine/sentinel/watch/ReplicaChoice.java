@@ -22,6 +22,9 @@ final class ReplicaChoice {
   private static final int MAX_MISSED_PINGS = 5;
   private static final int MAX_MISSED_REPORTS = 3;
 
+  /** One step of the order, and what it says of the replica that comes first. */
+  private record Criterion(String advantage, Comparator<Replica> order) {}
+
   private final Clock clock;
   private final ReplicaFitness fitness;
 
@@ -36,26 +39,35 @@ final class ReplicaChoice {
         .allMatch(one -> one.isDown || one.link.isBroken() || one.reportedAt >= since);
   }
 
-  /** The best replica, or null if none is eligible. */
-  @Nullable Replica best(Master master, Failover.Cause cause) {
+  /** The eligible replicas, best first. */
+  List<Replica> ranking(Master master, Failover.Cause cause) {
     List<Replica> candidates = candidates(master, unforcedKind(master));
     if (candidates.isEmpty() && cause == Failover.Cause.FORCED && master.isDown) {
       candidates = candidates(master, Kind.FORCED);
     }
-    History history = history(master, candidates);
-    return candidates.stream()
-        .min(lostWritesFirst(master.restart).thenComparing(order(history)))
-        .orElse(null);
+    Comparator<Replica> order =
+        criteria(master, candidates).stream()
+            .map(Criterion::order)
+            .reduce((_, _) -> 0, Comparator::thenComparing);
+    return candidates.stream().sorted(order).toList();
+  }
+
+  /** Why the first replica of a ranking precedes the one at this index, if there is one. */
+  String advantage(List<Replica> ranking, int index) {
+    if (index >= ranking.size()) {
+      return "no other replica can be promoted";
+    }
+    Replica best = ranking.getFirst();
+    return criteria(best.master(), ranking).stream()
+        .filter(criterion -> criterion.order().compare(best, ranking.get(index)) != 0)
+        .map(Criterion::advantage)
+        .findFirst()
+        .orElse("it was discovered first");
   }
 
   /** Whether an automatic failover could choose this replica. */
   boolean isPromotable(Replica replica) {
     return candidates(replica.master(), Kind.AUTOMATIC).contains(replica);
-  }
-
-  private static Comparator<Replica> lostWritesFirst(@Nullable Restart restart) {
-    return comparing(replica ->
-        restart == null || !restart.hasLostData() || !LostData.hasLostWrites(replica, restart));
   }
 
   private List<Replica> candidates(Master master, Kind kind) {
@@ -70,21 +82,35 @@ final class ReplicaChoice {
     return isHealthy(replica, master) ? fitness.refusal(replica, unforcedKind(master)) : null;
   }
 
+  /** Why a replica cannot be promoted without force; null if it can. */
+  @Nullable String obstacle(Replica replica) {
+    PromotionRefusal refusal = refusal(replica);
+    return refusal != null ? refusal.explanation() : ailment(replica, replica.master());
+  }
+
   private static Kind unforcedKind(Master master) {
     return master.isDown ? Kind.AUTOMATIC : Kind.PLANNED;
   }
 
   private boolean isHealthy(Replica replica, Master master) {
+    return ailment(replica, master) == null;
+  }
+
+  private @Nullable String ailment(Replica replica, Master master) {
     long ping = clock.period(Period.PING) * MAX_MISSED_PINGS;
     // The maximum age of the replica's last INFO reply. It is shorter while the master is down,
     // because replicas are then polled every second.
     long report = master.isDown ? ping : clock.period(Period.INFO) * MAX_MISSED_REPORTS;
-    return !replica.isDown
-        && !replica.isUnrelatedReplica()
-        && !replica.link.isBroken()
-        && clock.since(replica.link.availableAt) <= ping
-        && replica.report.following().priority() != 0
-        && clock.since(replica.reportedAt) <= report;
+    if (replica.isUnrelatedReplica()) {
+      return "its data is not from this master";
+    } else if (replica.isDown || replica.link.isBroken() || clock.since(replica.link.availableAt) > ping) {
+      return "it is down, or this Sentinel cannot reach it";
+    } else if (replica.isPromotedByHand()) {
+      return "it is a second master, which was promoted by hand";
+    } else if (replica.report.following().priority() == 0) {
+      return "it reports priority 0: that is its replica-priority, or it is delayed or lacks data";
+    }
+    return clock.since(replica.reportedAt) > report ? "it does not reply to INFO" : null;
   }
 
   /**
@@ -103,15 +129,24 @@ final class ReplicaChoice {
     return histories.stream().max(comparing(one -> counts.get(one.id()))).orElse(last);
   }
 
-  private static Comparator<Replica> order(History history) {
+  private static List<Criterion> criteria(Master master, List<Replica> candidates) {
+    Restart restart = master.restart;
+    History history = history(master, candidates);
     ToLongFunction<Replica> common = replica -> replica.report.history().commonWith(history);
-    Comparator<Replica> byHistory = comparing(replica -> common.applyAsLong(replica) < 0);
-    return byHistory
-        .thenComparingInt(replica -> replica.report.following().priority())
-        .thenComparingLong(replica -> -common.applyAsLong(replica))
-        .thenComparing(replica -> replica.report.following().hasGap())
-        .thenComparingLong(replica -> -replica.report.durableOffset())
-        .thenComparing(replica -> replica.runId.isEmpty())
-        .thenComparing(replica -> replica.runId, String.CASE_INSENSITIVE_ORDER);
+    return List.of(
+        new Criterion(
+            "it has writes that the master has lost",
+            comparing(one -> restart == null || !restart.hasLostData() || !LostData.hasLostWrites(one, restart))),
+        new Criterion(
+            "it shares the master's replication history", comparing(one -> common.applyAsLong(one) < 0)),
+        new Criterion(
+            "its replica-priority is lower", comparing(one -> one.report.following().priority())),
+        new Criterion("its offset is greater", comparing(one -> -common.applyAsLong(one))),
+        new Criterion("its AOF has no gap", comparing(one -> one.report.following().hasGap())),
+        new Criterion("it has fsynced more", comparing(one -> -one.report.durableOffset())),
+        new Criterion("its run ID is known", comparing(one -> one.runId.isEmpty())),
+        new Criterion(
+            "priorities and offsets are equal, and its run ID is smaller",
+            comparing(one -> one.runId, String.CASE_INSENSITIVE_ORDER)));
   }
 }

@@ -34,6 +34,7 @@ final class ReplicaReconfiguration {
       if (busy < master.settings.parallelSyncs
           && replica.reconf == Reconf.NOT_YET
           && !replica.isPromoted()
+          && !replica.isPromotedByHand()
           && commands.follow(replica, failover.chosen().address)) {
         replica.reconf = Reconf.SENT;
         replica.reconfSentAt = clock.now();
@@ -91,6 +92,7 @@ final class ReplicaReconfiguration {
     boolean isUndecided =
         replica.report.isLoading() && replica.membership != Server.Membership.OURS;
     return !replica.isPromoted()
+        && !replica.isPromotedByHand()
         && !replica.isDown
         && !isUndecided
         && replica.reconf != Reconf.DONE;
@@ -99,6 +101,7 @@ final class ReplicaReconfiguration {
   private void reconfigureRemaining(Master master, Address next) {
     for (Replica replica : master.replicas) {
       if (!replica.isPromoted()
+          && !replica.isPromotedByHand()
           && (replica.reconf == Reconf.NOT_YET || replica.reconf == Reconf.IN_PROGRESS)
           && commands.follow(replica, next)) {
         events.emit(Level.NOTICE, "+slave-reconf-sent-be", replica);

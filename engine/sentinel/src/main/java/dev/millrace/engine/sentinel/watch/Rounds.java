@@ -9,6 +9,7 @@ final class Rounds {
   private final DownDetector judgement;
   private final Failovers failovers;
   private final Inquiry inquiry;
+  private final TwoMasters twoMasters;
 
   Rounds(
       Roster roster,
@@ -17,7 +18,8 @@ final class Rounds {
       InstancePoller questions,
       DownDetector judgement,
       Failovers failovers,
-      Inquiry inquiry) {
+      Inquiry inquiry,
+      TwoMasters twoMasters) {
     this.roster = roster;
     this.tilt = tilt;
     this.contact = contact;
@@ -25,6 +27,7 @@ final class Rounds {
     this.judgement = judgement;
     this.failovers = failovers;
     this.inquiry = inquiry;
+    this.twoMasters = twoMasters;
   }
 
   void tick() {
@@ -39,6 +42,7 @@ final class Rounds {
         failovers.tick(master);
       }
       master.replicas.forEach(this::tick);
+      master.replicas.forEach(twoMasters::tick);
       master.peers.forEach(this::tick);
     }
   }

@@ -24,6 +24,7 @@ public final class Sentinel {
   private final Tilt tilt;
   private final Hellos hellos;
   private final Rounds rounds;
+  private final TargetedFailovers targeted;
   private final SentinelQueries queries;
 
   /** Creates a Sentinel that monitors nothing yet. */
@@ -62,11 +63,13 @@ public final class Sentinel {
             new InstancePoller(world, clock, self, names, reports),
             new DownDetector(clock, events),
             failovers,
-            new Inquiry(world, clock, self, names, stateFile));
+            new Inquiry(world, clock, self, names, stateFile),
+            new TwoMasters(events));
+    targeted = new TargetedFailovers(clock, names, tilt, failovers);
 
     queries = new SentinelQueries(clock, self, names, roster, scripts, stateFile);
     new Changes(world, clock, self, names, roster, events, stateFile, succession)
-        .declare(queries, failovers);
+        .declare(queries, failovers, targeted);
     DownQuery downQuestion = new DownQuery(names, roster, tilt, votes, stateFile);
     queries.addAsync("is-master-down-by-addr", 5, downQuestion::answer);
     queries.addAsync("is-primary-down-by-addr", 5, downQuestion::answer);
@@ -108,6 +111,7 @@ public final class Sentinel {
   /** Runs the periodic work; called 10 to 20 times a second. */
   public void tick() {
     rounds.tick();
+    targeted.tick();
     scripts.tick();
     stateFile.writeIfDue();
   }
@@ -141,6 +145,10 @@ public final class Sentinel {
     fields.put("sentinel_scripts_queue_length", Integer.toString(scripts.calls().size()));
     int crashes = self.crashes.stream().mapToInt(Self.Crash::flag).sum();
     fields.put("sentinel_simulate_failure_flags", Integer.toString(crashes));
+    long contested = roster.masters().stream().filter(one -> TwoMasters.secondOf(one) != null).count();
+    if (contested > 0) {
+      fields.put("two_masters", Long.toString(contested));
+    }
     int number = 0;
     for (Master master : roster.masters()) {
       fields.put("master" + number++, summary(master));

@@ -1,4 +1,4 @@
-package dev.millrace.engine.following.state;
+package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.admin.BackgroundThread;
@@ -16,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A one-line file in which a replica persists state across restarts.
+ * A one-line file in which a server persists state across restarts.
  *
  * <p>Owned by: executor thread; a background thread writes the file.
  */
