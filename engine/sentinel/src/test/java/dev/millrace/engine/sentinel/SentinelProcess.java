@@ -1,5 +1,6 @@
 package dev.millrace.engine.sentinel;
 
+import dev.millrace.engine.testing.LaterPeers;
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.Program;
 import dev.millrace.engine.testing.RespClient;
@@ -35,6 +36,11 @@ public final class SentinelProcess implements AutoCloseable {
   /** Starts a stock Sentinel with these {@code sentinel} directives. */
   public static SentinelProcess stock(List<String> directives) {
     return stock(directives, "");
+  }
+
+  /** Starts a Sentinel of a later Redis or Valkey with these {@code sentinel} directives. */
+  static SentinelProcess stock(LaterPeers peer, List<String> directives) {
+    return start(List.of(peer.server().toString()), directives, "");
   }
 
   /** Starts a Millrace Sentinel with these {@code sentinel} directives. */

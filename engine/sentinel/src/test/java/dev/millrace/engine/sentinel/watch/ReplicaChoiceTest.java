@@ -82,6 +82,40 @@ class ReplicaChoiceTest {
   }
 
   @Test
+  void aPriorityThatWasSetJustBeforeTheCommandCounts() {
+    world.advance(600);
+    third.extraInfo = "slave_priority:10\r\n";
+    world.call("failover", "m");
+    world.advance(1_500);
+    assertThat(world.takeEvents("+selected-slave")).singleElement().asString().contains(third.ip);
+  }
+
+  @Test
+  void aReplicaThatHasReturnedJustBeforeTheCommandCounts() {
+    third.extraInfo = "slave_priority:10\r\n";
+    world.advance(1_000);
+    third.stop();
+    world.advance(40_200);
+    third.isUp = true;
+    world.call("failover", "m");
+    world.advance(1_500);
+    assertThat(world.takeEvents("+selected-slave")).singleElement().asString().contains(third.ip);
+  }
+
+  @Test
+  void theChoiceIsExplainedForEveryReplica() {
+    first.extraInfo = "slave_priority:0\r\n";
+    third.offset = 1_001;
+    assertThat(chosen()).isSameAs(third);
+    assertThat(world.takeEvents("+failover-choice", "-failover-choice"))
+        .map(event -> event.replaceFirst(" slave (\\S+) .* #", " $1 "))
+        .containsExactly(
+            "+failover-choice 10.0.0.4:6379 its offset is greater",
+            "-failover-choice 10.0.0.2:6379 it reports priority 0: that is its replica-priority, or it is delayed or lacks data",
+            "-failover-choice 10.0.0.3:6379 the chosen replica ranks first: its offset is greater");
+  }
+
+  @Test
   void shouldRankByPriorityBeforeOffset() {
     second.offset = 1_001;
     third.extraInfo = "slave_priority:10\r\n";
