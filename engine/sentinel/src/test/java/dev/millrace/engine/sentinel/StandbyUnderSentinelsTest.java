@@ -1,10 +1,11 @@
 package dev.millrace.engine.sentinel;
 
+import dev.millrace.engine.client.Reply;
+import java.time.Duration;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.simulation.machine.Host;
 import dev.millrace.engine.simulation.machine.Service;
@@ -14,7 +15,6 @@ import dev.millrace.engine.testing.RespClient;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Future;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -80,7 +80,7 @@ class StandbyUnderSentinelsTest {
       master.kill();
       awaitMaster(local);
       ask(distant, "CONFIG", "SET", "replica-priority", 100);
-      sleepMillis(5_000);
+      sleepMillis(12_000);
       master.restart(local.replicaOf());
       master.awaitLink();
     }
@@ -93,7 +93,12 @@ class StandbyUnderSentinelsTest {
     }
   }
 
-  private static void play(long seed, Consumer<Sites> story) {
+  @FunctionalInterface
+  private interface Story {
+    void accept(Sites sites) throws Exception;
+  }
+
+  private static void play(long seed, Story story) {
     World.run(Long.getLong("millrace.seed", seed), world -> story.accept(new Sites(world)));
   }
 
@@ -174,10 +179,11 @@ class StandbyUnderSentinelsTest {
                 }
               });
 
-      Reply reply =
-          sites.sentinels.getFirst().call("SENTINEL", "FAILOVER", "main", "TO", sites.master.address(), PORT);
+      try (var operator = sites.world.connect(sites.sentinels.getFirst().host)) {
+        operator.timeout(Duration.ofSeconds(30));
+        assertThat(operator.call("SENTINEL", "FAILOVER", "main", "TO", sites.master.address(), PORT)).isEqualTo(new Reply.Status("OK"));
+      }
 
-      assertThat(reply).isEqualTo(new Reply.Status("OK"));
       eventually(writer::isDone);
       sites.awaitMaster(sites.master);
       assertThat(acknowledged[0]).isPositive().hasToString(ask(sites.master, "GET", "n"));

@@ -61,11 +61,11 @@ final class Failovers {
    */
   void force(Master master, Cause cause) {
     requireReady(master, cause);
+    master.pollNow();
     if (!promotion.isPossible(master, cause)) {
       promotion.explainRefusal(master);
       throw new Refusal("-NOGOODSLAVE No suitable replica to promote");
     }
-    master.pollNow();
     begin(master, cause);
   }
 
