@@ -72,7 +72,8 @@ class StandbyPageTest {
           sentinels.contains(this)
               ? List.of("--sentinel")
               : List.of("--repl-backlog-size", "64kb", "--enable-debug-command", "yes"));
-      runs.add(new ServerProcess(address, port, new ProcessBuilder(command), home().resolve("log")));
+      runs.add(
+          new ServerProcess(address, port, new ProcessBuilder(command), home().resolve("log")));
       running.add(runs.getLast());
       runs.getLast().awaitReady();
     }
@@ -216,18 +217,25 @@ class StandbyPageTest {
             .replace("REPLICAOF 10.1.0.1 6379", "REPLICAOF 127.0.0.1 " + toStandby.port())
             .replace("10.0.0.1 6379", "127.0.0.1 " + master.port)
             .replace("-h $sentinel -p 26379", "-h 127.0.0.1 -p $sentinel")
-            .replace("10.0.0.1 10.0.0.2 10.0.0.3", sentinels.stream().map(one -> "" + one.port).collect(Collectors.joining(" ")))
+            .replace(
+                "10.0.0.1 10.0.0.2 10.0.0.3",
+                sentinels.stream().map(one -> "" + one.port).collect(Collectors.joining(" ")))
             .replace("-h 10.0.0.1 -p 26379", "-h 127.0.0.1 -p " + sentinels.getFirst().port)
             .replace("-h 10.0.0.1", "-h 127.0.0.1 -p " + master.port)
             .replace("-h 10.1.0.1", "-h 127.0.0.1 -p " + standby.port)
             .replace("/var/lib/millrace", master.home().toString())
             .replace("redis-cli", "redis-cli -e");
-    assertThat(script).as("an address of the page is left").doesNotContainPattern("\\b10\\.\\d\\.0\\.");
+    assertThat(script)
+        .as("an address of the page is left")
+        .doesNotContainPattern("\\b10\\.\\d\\.0\\.");
     String millrace = "'" + String.join("' '", LiveServer.program(Millrace.class)) + "'";
     return Program.run(root, "sh", "-ec", script.replace("./millrace", millrace)).outputOfSuccess();
   }
 
   private static void eventually(ThrowingRunnable assertion) {
-    await().atMost(Duration.ofSeconds(60)).pollInterval(Duration.ofMillis(300)).untilAsserted(assertion);
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .pollInterval(Duration.ofMillis(300))
+        .untilAsserted(assertion);
   }
 }

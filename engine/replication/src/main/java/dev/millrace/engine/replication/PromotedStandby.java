@@ -2,11 +2,11 @@ package dev.millrace.engine.replication;
 
 import dev.millrace.backlog.Cooldown;
 import dev.millrace.engine.admin.FileJobs;
-import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.admin.clients.Waiting;
 import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Client;
+import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.Trait;
@@ -100,7 +100,9 @@ public final class PromotedStandby implements AutoCloseable {
     }
   }
 
-  /** Replies to a REPLICAOF NO ONE that has run; if it protects this server, once that is on disk. */
+  /**
+   * Replies to a REPLICAOF NO ONE that has run; if it protects this server, once that is on disk.
+   */
   void replyToPromotion(Call call) {
     if (SentinelRequests.hasSentinelName(call.client())) {
       call.reply().ok();
@@ -177,7 +179,9 @@ public final class PromotedStandby implements AutoCloseable {
     }
   }
 
-  /** Refuses the EXEC of a Sentinel's demotion, whose other commands would disconnect the clients. */
+  /**
+   * Refuses the EXEC of a Sentinel's demotion, whose other commands would disconnect the clients.
+   */
   public @Nullable String refusal(Command command) {
     Client client = isProtected && command.has(Trait.RUNS_QUEUE) ? running.current() : null;
     String master = client == null ? null : SentinelRequests.masterInTransaction(client);

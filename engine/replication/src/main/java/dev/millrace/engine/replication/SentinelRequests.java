@@ -86,7 +86,9 @@ final class SentinelRequests {
         : ReplicaOf.parse("[" + fields[fields.length - 3] + "]:" + fields[fields.length - 2]);
   }
 
-  /** Whether this server is at an address: the one that the Sentinel reached, or an announced one. */
+  /**
+   * Whether this server is at an address: the one that the Sentinel reached, or an announced one.
+   */
   static boolean isOwn(ReplicaOf address, Connection sentinel, ReplicationSettings settings) {
     ReplicaOf local = ReplicaOf.parse(sentinel.localAddress());
     return local != null

@@ -107,7 +107,12 @@ public final class Serving implements AutoCloseable {
     minReplicas = new MinReplicas(replication.replicas(), lags::lagMillis, settings);
     standby =
         new PromotedStandby(
-            config, core.dataset().call, core.clients(), core.jobs(), core.requests()::submit, core.clock());
+            config,
+            core.dataset().call,
+            core.clients(),
+            core.jobs(),
+            core.requests()::submit,
+            core.clock());
     saver = new BackgroundThread(core.jobs(), core.requests()::submit);
     window =
         new OutageWindow(

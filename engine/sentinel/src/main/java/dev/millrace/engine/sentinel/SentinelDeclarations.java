@@ -71,8 +71,14 @@ final class SentinelDeclarations {
           .arguments(
               Argument.block("parameter_value", text("parameter"), text("value")).multiple()),
       constantTime("failover", -3, "2.8.4", "Forces a failover of a master to one of its replicas.")
-          .arguments(MASTER, Argument.oneOf("mode", Argument.token("coordinated", "COORDINATED"),
-  Argument.block("target", text("host"), Argument.of("port", "integer")).after("TO")).optional()),
+          .arguments(
+              MASTER,
+              Argument.oneOf(
+                      "mode",
+                      Argument.token("coordinated", "COORDINATED"),
+                      Argument.block("target", text("host"), Argument.of("port", "integer"))
+                          .after("TO"))
+                  .optional()),
       constantTime(
               "get-primary-addr-by-name", 3, "8.0.0", "Valkey's name for GET-MASTER-ADDR-BY-NAME.")
           .arguments(MASTER),

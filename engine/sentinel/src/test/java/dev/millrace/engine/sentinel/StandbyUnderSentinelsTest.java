@@ -1,17 +1,17 @@
 package dev.millrace.engine.sentinel;
 
-import dev.millrace.engine.client.Reply;
-import java.time.Duration;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.simulation.machine.Host;
 import dev.millrace.engine.simulation.machine.Service;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.simulation.machine.World;
 import dev.millrace.engine.testing.RespClient;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Future;
@@ -56,7 +56,8 @@ class StandbyUnderSentinelsTest {
     }
 
     void awaitMaster(SimulatedServer server) {
-      eventually(() -> sentinels.stream().allMatch(one -> field(one, "ip").equals(server.address())));
+      eventually(
+          () -> sentinels.stream().allMatch(one -> field(one, "ip").equals(server.address())));
     }
 
     static String field(Service sentinel, String name) {
@@ -104,89 +105,100 @@ class StandbyUnderSentinelsTest {
 
   @Test
   void l5_theStandbyOutlastsTheReturnOfTheFirstSiteAndAFailoverThere() {
-    play(1, sites -> {
-      sites.loseTheFirstSiteAndGetItBack();
-      Service sentinel = sites.sentinels.getFirst();
-      assertThat(sites.events).filteredOn(line -> line.contains("+two-masters")).hasSize(2);
-      assertThat(sites.events).noneMatch(line -> line.contains("+convert-to-slave"));
-      assertThat(Sites.field(sentinel, "second-master")).startsWith(sites.distant.address());
-      assertThat(sentinel.call("INFO", "sentinel").toString()).contains("two_masters:1");
+    play(
+        1,
+        sites -> {
+          sites.loseTheFirstSiteAndGetItBack();
+          Service sentinel = sites.sentinels.getFirst();
+          assertThat(sites.events).filteredOn(line -> line.contains("+two-masters")).hasSize(2);
+          assertThat(sites.events).noneMatch(line -> line.contains("+convert-to-slave"));
+          assertThat(Sites.field(sentinel, "second-master")).startsWith(sites.distant.address());
+          assertThat(sentinel.call("INFO", "sentinel").toString()).contains("two_masters:1");
 
-      sites.master.kill();
-      sites.awaitMaster(sites.local);
-      sites.awaitEvent("#it is a second master");
-      sleepMillis(25_000);
-      assertThat(sites.events).noneMatch(line -> line.contains("-slave-reconf-sent-timeout"));
-      assertThat(sites.distant.client().text("GET", "new")).isEqualTo("1");
-      assertThat(sites.distant.infoField("replication", "other_master"))
-          .startsWith(sites.local.address());
+          sites.master.kill();
+          sites.awaitMaster(sites.local);
+          sites.awaitEvent("#it is a second master");
+          sleepMillis(25_000);
+          assertThat(sites.events).noneMatch(line -> line.contains("-slave-reconf-sent-timeout"));
+          assertThat(sites.distant.client().text("GET", "new")).isEqualTo("1");
+          assertThat(sites.distant.infoField("replication", "other_master"))
+              .startsWith(sites.local.address());
 
-      sites.distant.beginToFollow(sites.local.address());
-      eventually(() -> !sentinel.call("INFO", "sentinel").toString().contains("two_masters"));
-    });
+          sites.distant.beginToFollow(sites.local.address());
+          eventually(() -> !sentinel.call("INFO", "sentinel").toString().contains("two_masters"));
+        });
   }
 
   @Test
   void l5_sentinelsThatAreMovedToTheStandbyOneAtATimeCanReplaceItAfterwards() {
-    play(1, sites -> {
-      sites.loseTheFirstSiteAndGetItBack();
-      for (Service sentinel : sites.sentinels) {
-        sentinel.call("SENTINEL", "REMOVE", "main");
-        sentinel.call("SENTINEL", "MONITOR", "main", sites.distant.address(), PORT, "1");
-        sentinel.call("SENTINEL", "SET", "main", "down-after-milliseconds", "3000");
-        sleepMillis(25_000);
-        assertThat(sites.distant.client().text("GET", "new")).isEqualTo("1");
-      }
-      sites.master.follow(sites.distant);
-      sleepMillis(12_000);
+    play(
+        1,
+        sites -> {
+          sites.loseTheFirstSiteAndGetItBack();
+          for (Service sentinel : sites.sentinels) {
+            sentinel.call("SENTINEL", "REMOVE", "main");
+            sentinel.call("SENTINEL", "MONITOR", "main", sites.distant.address(), PORT, "1");
+            sentinel.call("SENTINEL", "SET", "main", "down-after-milliseconds", "3000");
+            sleepMillis(25_000);
+            assertThat(sites.distant.client().text("GET", "new")).isEqualTo("1");
+          }
+          sites.master.follow(sites.distant);
+          sleepMillis(12_000);
 
-      sites.distant.kill();
-      sites.awaitMaster(sites.master);
-      sites.distant.restart();
-      eventually(() -> ask(sites.distant, "ROLE").startsWith("[slave"));
-      assertThat(ask(sites.master, "GET", "new")).isEqualTo("1");
-    });
+          sites.distant.kill();
+          sites.awaitMaster(sites.master);
+          sites.distant.restart();
+          eventually(() -> ask(sites.distant, "ROLE").startsWith("[slave"));
+          assertThat(ask(sites.master, "GET", "new")).isEqualTo("1");
+        });
   }
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
   void aFailbackByPrioritiesRightAfterTheReturnPromotesTheFormerMaster(long seed) {
-    play(seed, sites -> {
-      sites.replaceTheMaster();
-      sites.events.clear();
-      sites.sentinels.getFirst().call("SENTINEL", "FAILOVER", "main");
+    play(
+        seed,
+        sites -> {
+          sites.replaceTheMaster();
+          sites.events.clear();
+          sites.sentinels.getFirst().call("SENTINEL", "FAILOVER", "main");
 
-      sites.awaitEvent("+promoted-slave");
-      assertThat(sites.events)
-          .anyMatch(line -> line.contains("+promoted-slave slave " + sites.master.address()));
-    });
+          sites.awaitEvent("+promoted-slave");
+          assertThat(sites.events)
+              .anyMatch(line -> line.contains("+promoted-slave slave " + sites.master.address()));
+        });
   }
 
   @Test
   void aFailbackByNameLosesNoWrite() {
-    play(1, sites -> {
-      sites.replaceTheMaster();
-      long[] acknowledged = {0};
-      Future<?> writer =
-          sites.world.spawn(
-              "writer",
-              () -> {
-                try (RespClient client = sites.local.connect()) {
-                  while (client.wire("INCR", "n").startsWith(":")) {
-                    acknowledged[0]++;
-                    sleepMillis(5);
-                  }
-                }
-              });
+    play(
+        1,
+        sites -> {
+          sites.replaceTheMaster();
+          long[] acknowledged = {0};
+          Future<?> writer =
+              sites.world.spawn(
+                  "writer",
+                  () -> {
+                    try (RespClient client = sites.local.connect()) {
+                      while (client.wire("INCR", "n").startsWith(":")) {
+                        acknowledged[0]++;
+                        sleepMillis(5);
+                      }
+                    }
+                  });
 
-      try (var operator = sites.world.connect(sites.sentinels.getFirst().host)) {
-        operator.timeout(Duration.ofSeconds(30));
-        assertThat(operator.call("SENTINEL", "FAILOVER", "main", "TO", sites.master.address(), PORT)).isEqualTo(new Reply.Status("OK"));
-      }
+          try (var operator = sites.world.connect(sites.sentinels.getFirst().host)) {
+            operator.timeout(Duration.ofSeconds(30));
+            assertThat(
+                    operator.call(
+                        "SENTINEL", "FAILOVER", "main", "TO", sites.master.address(), PORT))
+                .isEqualTo(new Reply.Status("OK"));
+          }
 
-      eventually(writer::isDone);
-      sites.awaitMaster(sites.master);
-      assertThat(acknowledged[0]).isPositive().hasToString(ask(sites.master, "GET", "n"));
-    });
+          eventually(writer::isDone);
+          sites.awaitMaster(sites.master);
+          assertThat(acknowledged[0]).isPositive().hasToString(ask(sites.master, "GET", "n"));
+        });
   }
 }

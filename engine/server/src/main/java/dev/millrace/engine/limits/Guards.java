@@ -1,9 +1,9 @@
 package dev.millrace.engine.limits;
 
-import dev.millrace.engine.replication.PromotedStandby;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.following.RoleGuard;
 import dev.millrace.engine.pipeline.Gatekeeper;
+import dev.millrace.engine.replication.PromotedStandby;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +18,12 @@ final class Guards implements Gatekeeper {
   private final MemoryGuard memory;
   private final HeapGuard heap;
 
-  Guards(RoleGuard role, PromotedStandby standby, WriteGuard writes, MemoryGuard memory, HeapGuard heap) {
+  Guards(
+      RoleGuard role,
+      PromotedStandby standby,
+      WriteGuard writes,
+      MemoryGuard memory,
+      HeapGuard heap) {
     this.role = role;
     this.standby = standby;
     this.writes = writes;

@@ -1,6 +1,5 @@
 package dev.millrace.engine.limits;
 
-import dev.millrace.engine.replication.PromotedStandby;
 import dev.millrace.engine.admin.MemoryCommands;
 import dev.millrace.engine.admin.info.InfoSection;
 import dev.millrace.engine.admin.info.MemoryInfo;
@@ -23,6 +22,7 @@ import dev.millrace.engine.pipeline.OutputBound;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.replication.MinReplicas;
+import dev.millrace.engine.replication.PromotedStandby;
 import dev.millrace.engine.tracking.Tracking;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -99,7 +99,11 @@ public final class Limits {
         new WriteFitness(writes::refusalForDisk, storage::diskStatus, memory::wouldRefuseAsMaster);
     guards =
         new Guards(
-            new RoleGuard(link, core.condition(), core.loading(), settings), standby, writes, memory, heap);
+            new RoleGuard(link, core.condition(), core.loading(), settings),
+            standby,
+            writes,
+            memory,
+            heap);
     memoryFacts =
         new MemoryFacts(
             process,

@@ -59,7 +59,14 @@ record Subsystems(
     Serving master = new Serving(core, storage);
     storage.setDisconnectReaders(master.replication()::closeReplicas);
     Limits limits =
-        new Limits(core, machine.memory(), storage, master.minReplicas(), master.standby(), link, clients.tracking());
+        new Limits(
+            core,
+            machine.memory(),
+            storage,
+            master.minReplicas(),
+            master.standby(),
+            link,
+            clients.tracking());
     dataset.dispatching.setServing(
         plugins.withSlotCheck(
             new Dispatcher(

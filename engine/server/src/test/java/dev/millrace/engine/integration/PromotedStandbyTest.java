@@ -1,6 +1,5 @@
 package dev.millrace.engine.integration;
 
-import java.nio.file.Path;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.NOWHERE;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
@@ -11,6 +10,7 @@ import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.RespClient;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;

@@ -1,8 +1,8 @@
 package dev.millrace.engine.following.state;
 
-import dev.millrace.engine.persistence.LineFile;
 import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.core.ReplicaCondition;
+import dev.millrace.engine.persistence.LineFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -76,8 +76,11 @@ final class Failover {
   long stateSince;
   Handover handover = Handover.NOT_ASKED;
 
-  /** What stands in the way, for the reply to an operator if the failover ends without a promotion. */
-  String obstacle = "another Sentinel's failover or SENTINEL RESET came first; check which server is the master";
+  /**
+   * What stands in the way, for the reply to an operator if the failover ends without a promotion.
+   */
+  String obstacle =
+      "another Sentinel's failover or SENTINEL RESET came first; check which server is the master";
 
   /** The replica that an operator has named; null if this Sentinel chooses. */
   @Nullable Replica target;

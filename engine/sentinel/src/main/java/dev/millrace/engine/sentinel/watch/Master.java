@@ -103,7 +103,9 @@ final class Master extends Server {
     return failover != null && failover.state.hasNewMaster() ? failover.chosen().address : address;
   }
 
-  /** Polls this master and its replicas at the next tick, and reconnects to those that were lost. */
+  /**
+   * Polls this master and its replicas at the next tick, and reconnects to those that were lost.
+   */
   void pollNow() {
     infoRequestedAt = Clock.NEVER;
     for (Replica replica : replicas) {

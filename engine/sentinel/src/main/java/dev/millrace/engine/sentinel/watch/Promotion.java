@@ -1,10 +1,10 @@
 package dev.millrace.engine.sentinel.watch;
 
-import java.util.List;
 import dev.millrace.engine.promotion.PromotionRefusal;
 import dev.millrace.engine.sentinel.watch.Failover.Handover;
 import dev.millrace.engine.sentinel.watch.Failover.State;
 import dev.millrace.engine.sentinel.watch.World.Level;
+import java.util.List;
 
 /** Chooses a replica, and makes it the master. */
 final class Promotion {
@@ -48,7 +48,10 @@ final class Promotion {
     for (Replica other : master.replicas) {
       int rank = ranking.indexOf(other);
       if (rank != 0) {
-        String why = rank < 0 ? choice.obstacle(other) : "the chosen replica ranks first: " + choice.advantage(ranking, rank);
+        String why =
+            rank < 0
+                ? choice.obstacle(other)
+                : "the chosen replica ranks first: " + choice.advantage(ranking, rank);
         events.emit(Level.NOTICE, "-failover-choice", other, "#" + why);
       }
     }

@@ -103,7 +103,9 @@ final class ReplicaChoice {
     long report = master.isDown ? ping : clock.period(Period.INFO) * MAX_MISSED_REPORTS;
     if (replica.isUnrelatedReplica()) {
       return "its data is not from this master";
-    } else if (replica.isDown || replica.link.isBroken() || clock.since(replica.link.availableAt) > ping) {
+    } else if (replica.isDown
+        || replica.link.isBroken()
+        || clock.since(replica.link.availableAt) > ping) {
       return "it is down, or this Sentinel cannot reach it";
     } else if (replica.isPromotedByHand()) {
       return "it is a second master, which was promoted by hand";
@@ -136,9 +138,13 @@ final class ReplicaChoice {
     return List.of(
         new Criterion(
             "it has writes that the master has lost",
-            comparing(one -> restart == null || !restart.hasLostData() || !LostData.hasLostWrites(one, restart))),
+            comparing(one ->
+                restart == null
+                    || !restart.hasLostData()
+                    || !LostData.hasLostWrites(one, restart))),
         new Criterion(
-            "it shares the master's replication history", comparing(one -> common.applyAsLong(one) < 0)),
+            "it shares the master's replication history",
+            comparing(one -> common.applyAsLong(one) < 0)),
         new Criterion(
             "its replica-priority is lower", comparing(one -> one.report.following().priority())),
         new Criterion("its offset is greater", comparing(one -> -common.applyAsLong(one))),

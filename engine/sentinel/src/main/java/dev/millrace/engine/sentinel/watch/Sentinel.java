@@ -145,7 +145,8 @@ public final class Sentinel {
     fields.put("sentinel_scripts_queue_length", Integer.toString(scripts.calls().size()));
     int crashes = self.crashes.stream().mapToInt(Self.Crash::flag).sum();
     fields.put("sentinel_simulate_failure_flags", Integer.toString(crashes));
-    long contested = roster.masters().stream().filter(one -> TwoMasters.secondOf(one) != null).count();
+    long contested =
+        roster.masters().stream().filter(one -> TwoMasters.secondOf(one) != null).count();
     if (contested > 0) {
       fields.put("two_masters", Long.toString(contested));
     }

@@ -10,9 +10,11 @@
  *   <li>Communication: {@code Contact} connects and {@code InstancePoller} polls; {@code Reports}
  *       processes INFO, and {@code Hellos} the hello messages.
  *   <li>Server identity: {@code Recognition}, based on the master's {@code Lineage}.
- *   <li>Failure detection: {@code DownDetector}, {@code Inquiry} (queries peers), {@code LostData}, {@code TwoMasters}.
+ *   <li>Failure detection: {@code DownDetector}, {@code Inquiry} (queries peers), {@code LostData},
+ *       {@code TwoMasters}.
  *   <li>Failover: {@code Failovers} runs {@code Candidacy} with {@code Votes}, then {@code
- *       Promotion}, {@code ReplicaReconfiguration} and {@code MasterSwitch}. {@code TargetedFailovers} starts one to a named replica.
+ *       Promotion}, {@code ReplicaReconfiguration} and {@code MasterSwitch}. {@code
+ *       TargetedFailovers} starts one to a named replica.
  *   <li>User interface: {@code SentinelQueries}, {@code Changes}, {@code Events}, {@code Scripts}
  *       and the configuration.
  * </ul>

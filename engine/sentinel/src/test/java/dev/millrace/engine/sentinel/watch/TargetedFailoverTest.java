@@ -14,7 +14,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 class TargetedFailoverTest {
   private final FakeWorld world =
       FakeWorld.watching(
-          "monitor m 10.0.0.1 6379 1", "down-after-milliseconds m 3000", "failover-timeout m 60000");
+          "monitor m 10.0.0.1 6379 1",
+          "down-after-milliseconds m 3000",
+          "failover-timeout m 60000");
   private final FakeServer master = world.server("10.0.0.1", 6379);
   private final FakeServer preferred = world.server("10.0.0.2", 6379).follow(master);
   private final FakeServer target = world.server("10.0.0.3", 6379).follow(master);
