@@ -16,6 +16,12 @@ import dev.millrace.engine.command.Trait;
 /** The COMMAND metadata of the Sentinel-only commands. */
 final class SentinelDeclarations {
   private static final Argument MASTER = text("master-name");
+  private static final Argument FAILOVER_MODE =
+      Argument.oneOf(
+              "mode",
+              Argument.token("coordinated", "COORDINATED"),
+              Argument.block("target", text("host"), Argument.of("port", "integer")).after("TO"))
+          .optional();
 
   private SentinelDeclarations() {}
 
@@ -71,14 +77,7 @@ final class SentinelDeclarations {
           .arguments(
               Argument.block("parameter_value", text("parameter"), text("value")).multiple()),
       constantTime("failover", -3, "2.8.4", "Forces a failover of a master to one of its replicas.")
-          .arguments(
-              MASTER,
-              Argument.oneOf(
-                      "mode",
-                      Argument.token("coordinated", "COORDINATED"),
-                      Argument.block("target", text("host"), Argument.of("port", "integer"))
-                          .after("TO"))
-                  .optional()),
+          .arguments(MASTER, FAILOVER_MODE),
       constantTime(
               "get-primary-addr-by-name", 3, "8.0.0", "Valkey's name for GET-MASTER-ADDR-BY-NAME.")
           .arguments(MASTER),

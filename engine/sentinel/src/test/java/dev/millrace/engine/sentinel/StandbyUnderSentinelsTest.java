@@ -161,7 +161,8 @@ class StandbyUnderSentinelsTest {
         sites -> {
           sites.replaceTheMaster();
           sites.events.clear();
-          sites.sentinels.getFirst().call("SENTINEL", "FAILOVER", "main");
+          assertThat(sites.sentinels.getFirst().call("SENTINEL", "FAILOVER", "main"))
+              .isEqualTo(new Reply.Status("OK"));
 
           sites.awaitEvent("+promoted-slave");
           assertThat(sites.events)

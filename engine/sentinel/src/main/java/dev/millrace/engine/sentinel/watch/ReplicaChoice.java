@@ -1,6 +1,8 @@
 package dev.millrace.engine.sentinel.watch;
 
 import static java.util.Comparator.comparing;
+import static java.util.Comparator.comparingInt;
+import static java.util.Comparator.comparingLong;
 import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
 
@@ -146,10 +148,11 @@ final class ReplicaChoice {
             "it shares the master's replication history",
             comparing(one -> common.applyAsLong(one) < 0)),
         new Criterion(
-            "its replica-priority is lower", comparing(one -> one.report.following().priority())),
-        new Criterion("its offset is greater", comparing(one -> -common.applyAsLong(one))),
+            "its replica-priority is lower",
+            comparingInt(one -> one.report.following().priority())),
+        new Criterion("its offset is greater", comparingLong(one -> -common.applyAsLong(one))),
         new Criterion("its AOF has no gap", comparing(one -> one.report.following().hasGap())),
-        new Criterion("it has fsynced more", comparing(one -> -one.report.durableOffset())),
+        new Criterion("it has fsynced more", comparingLong(one -> -one.report.durableOffset())),
         new Criterion("its run ID is known", comparing(one -> one.runId.isEmpty())),
         new Criterion(
             "priorities and offsets are equal, and its run ID is smaller",

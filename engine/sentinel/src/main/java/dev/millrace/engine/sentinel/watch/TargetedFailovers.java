@@ -24,6 +24,8 @@ final class TargetedFailovers {
     /** Null until the target is known to be fit. */
     @Nullable Failover failover;
 
+    long vetoedAt = Clock.NEVER;
+
     Request(Address target, long since, Consumer<Reply> onReply) {
       this.target = target;
       this.since = since;
@@ -85,12 +87,21 @@ final class TargetedFailovers {
       } else if (failover == null) {
         request.failover = beginIfFit(master, request);
       } else if (master.failover != failover) {
-        throw new Refusal("The failover was aborted: " + failover.obstacle);
+        if (failover.handover != Failover.Handover.VETOED || isLate(request)) {
+          throw new Refusal("The failover was aborted: " + failover.obstacle);
+        }
+        // A master counts a replica that has just returned as stale until its first ACK.
+        request.failover = null;
+        request.vetoedAt = clock.now();
       }
       return null;
     } catch (Refusal refusal) {
       return SentinelQueries.failure(refusal.message());
     }
+  }
+
+  private boolean isLate(Request request) {
+    return clock.since(request.since) > clock.period(Period.PING) * PATIENCE;
   }
 
   private @Nullable Failover beginIfFit(Master master, Request request) {
@@ -109,9 +120,9 @@ final class TargetedFailovers {
                 ? "it does not reply to INFO"
                 : choice.obstacle(target);
     if (target != null && obstacle == null) {
-      return failovers.handOver(target);
+      return clock.since(request.vetoedAt) < clock.period(Period.PING) ? null : failovers.handOver(target);
     }
-    if (clock.since(request.since) > clock.period(Period.PING) * PATIENCE) {
+    if (isLate(request)) {
       throw new Refusal("-NOGOODSLAVE That replica cannot be promoted: " + obstacle);
     }
     return null;

@@ -1,5 +1,6 @@
 package dev.millrace.engine.sentinel.watch;
 
+import dev.millrace.engine.client.ErrorTexts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.client.Reply;
@@ -110,6 +111,14 @@ class TargetedFailoverTest {
     master.stop();
     world.advance(6_000);
     assertThat(preferred.received).contains("SLAVEOF NO ONE");
+  }
+
+  @Test
+  void aMasterThatFindsTheReplicaStaleIsAskedAgainForAWhile() {
+    master.reply("FAILOVER", new Reply.Failure(ErrorTexts.FAILOVER_TARGET_NOT_READY + ": it lags"));
+    request("10.0.0.3 6379");
+    assertFails(5_000, "it lags");
+    assertThat(master.takeReceived("FAILOVER")).hasSizeBetween(2, 4);
   }
 
   @Test
