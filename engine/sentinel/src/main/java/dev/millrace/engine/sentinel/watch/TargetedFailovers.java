@@ -120,7 +120,9 @@ final class TargetedFailovers {
                 ? "it does not reply to INFO"
                 : choice.obstacle(target);
     if (target != null && obstacle == null) {
-      return clock.since(request.vetoedAt) < clock.period(Period.PING) ? null : failovers.handOver(target);
+      return clock.since(request.vetoedAt) < clock.period(Period.PING)
+          ? null
+          : failovers.handOver(target);
     }
     if (isLate(request)) {
       throw new Refusal("-NOGOODSLAVE That replica cannot be promoted: " + obstacle);

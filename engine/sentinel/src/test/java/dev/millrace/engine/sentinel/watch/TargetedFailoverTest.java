@@ -1,8 +1,8 @@
 package dev.millrace.engine.sentinel.watch;
 
-import dev.millrace.engine.client.ErrorTexts;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.engine.client.ErrorTexts;
 import dev.millrace.engine.client.Reply;
 import java.util.ArrayList;
 import java.util.List;
