@@ -160,6 +160,8 @@ class StandbyUnderSentinelsTest {
         seed,
         sites -> {
           sites.replaceTheMaster();
+          eventually(
+              () -> sites.local.infoField("replication", "slave1").contains("lag_seconds=0,"));
           sites.events.clear();
           assertThat(sites.sentinels.getFirst().call("SENTINEL", "FAILOVER", "main"))
               .isEqualTo(new Reply.Status("OK"));
@@ -170,10 +172,11 @@ class StandbyUnderSentinelsTest {
         });
   }
 
-  @Test
-  void aFailbackByNameLosesNoWrite() {
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void aFailbackByNameLosesNoWrite(long seed) {
     play(
-        1,
+        seed,
         sites -> {
           sites.replaceTheMaster();
           long[] acknowledged = {0};

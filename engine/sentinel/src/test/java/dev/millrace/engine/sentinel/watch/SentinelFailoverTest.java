@@ -63,7 +63,11 @@ class SentinelFailoverTest {
             "+elected-leader master m 10.0.0.1 6379",
             "+failover-state-select-slave master m 10.0.0.1 6379",
             "+selected-slave " + promoted,
+            "+failover-choice " + promoted + " #its offset is greater",
             "+failover-state-send-slaveof-noone " + promoted,
+            "-failover-choice "
+                + replica
+                + " #the chosen replica ranks first: its offset is greater",
             "+failover-state-wait-promotion " + promoted,
             "-role-change " + promoted + " new reported role is master",
             "+promoted-slave " + promoted,
