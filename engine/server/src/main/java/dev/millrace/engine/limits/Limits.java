@@ -22,6 +22,7 @@ import dev.millrace.engine.pipeline.OutputBound;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.replication.MinReplicas;
+import dev.millrace.engine.replication.PromotedStandby;
 import dev.millrace.engine.tracking.Tracking;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +52,7 @@ public final class Limits {
       ProcessMemory process,
       Storage storage,
       MinReplicas minReplicas,
+      PromotedStandby standby,
       CurrentLink link,
       Tracking tracking) {
     this.core = core;
@@ -97,7 +99,11 @@ public final class Limits {
         new WriteFitness(writes::refusalForDisk, storage::diskStatus, memory::wouldRefuseAsMaster);
     guards =
         new Guards(
-            new RoleGuard(link, core.condition(), core.loading(), settings), writes, memory, heap);
+            new RoleGuard(link, core.condition(), core.loading(), settings),
+            standby,
+            writes,
+            memory,
+            heap);
     memoryFacts =
         new MemoryFacts(
             process,
