@@ -54,13 +54,15 @@ launch() {
       ;;
     *)
       # These commands stream large buffers. Garbage would fill the default initial heap, which scales with the machine's memory.
-      case $command in backup | restore | history | aof | compare) heap="-Xms32m -Xmn16m" ;; *) heap= ;; esac
+      case $command in backup | restore | undo | history | aof | compare) heap="-Xms32m -Xmn16m" ;; *) heap= ;; esac
+      # undo holds the keys of a job on the heap.
+      case $command in undo) heap_max=-XX:MaxRAMPercentage=50 ;; *) heap_max=-Xmx512m ;; esac
       # A JVM opens every jar on its class path. A backup may get its bucket from an argument file.
       case $* in backup* | *:/*) class_path="$lib/*:$lib/s3/*" ;; *) class_path="$lib/*" ;; esac
       # These end before the C2 compiler has paid for its CPU time. TLS needs it at once (program.flags).
-      case $* in *:/* | *--tls* | *--cacert* | *--cert*) jit= ;; restore* | history* | aof* | check*) jit=-XX:TieredStopAtLevel=1 ;; *) jit= ;; esac
+      case $* in *:/* | *--tls* | *--cacert* | *--cert*) jit= ;; restore* | undo* | history* | aof* | check*) jit=-XX:TieredStopAtLevel=1 ;; *) jit= ;; esac
       # shellcheck disable=SC2086
-      set -- $heap $jit -Xmx512m "-Dmillrace.server.flags=$flags/server.flags" "-Dmillrace.server.cache=$cache" \
+      set -- $heap $jit $heap_max "-Dmillrace.server.flags=$flags/server.flags" "-Dmillrace.server.cache=$cache" \
         "-Dmillrace.home=${home:-}" ${MILLRACE_JAVA_OPTS:-} -cp "$class_path" dev.millrace.tools.Millrace "$@"
       # A pipe may lead to a pager, which has the terminal to itself.
       [ ! -t 2 ] || [ -p /dev/stdout ] || set -- -Dmillrace.progress=true "$@"

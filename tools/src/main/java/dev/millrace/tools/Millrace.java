@@ -19,6 +19,7 @@ import dev.millrace.tools.inspection.AofCommands;
 import dev.millrace.tools.restore.RestoreCommand;
 import dev.millrace.tools.store.BucketAddress;
 import dev.millrace.tools.terminal.StatusLine;
+import dev.millrace.tools.undo.UndoCommand;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintWriter;
@@ -98,7 +99,7 @@ public final class Millrace {
           public ParseResult parseArgs(String... arguments) {
             // Disable @file expansion for commands in which an @ argument is a key name or a Unix
             // time.
-            setExpandAtFiles(arguments.length == 0 || !arguments[0].matches("history|restore|aof"));
+            setExpandAtFiles(arguments.length == 0 || !arguments[0].matches("history|restore|undo|aof"));
             return super.parseArgs(arguments);
           }
         };
@@ -116,6 +117,7 @@ public final class Millrace {
                 .addSubcommand(new CopyCommand(out)));
     subcommands.put("history", () -> new HistoryCommand(out));
     subcommands.put("restore", () -> new RestoreCommand(out));
+    subcommands.put("undo", () -> new UndoCommand(out));
     subcommands.put("check", () -> new CheckCommand(out));
     subcommands.put("compare", () -> new CompareCommand(out));
     subcommands.put("demo", () -> new DemoCommand(out, terminal));

@@ -1,5 +1,12 @@
 package dev.millrace.tools.analysis;
 
+import dev.millrace.tools.aof.CommandTimes;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.LinkedHashMap;
+import java.util.Objects;
+import java.util.stream.Stream;
+import java.util.regex.Pattern;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.format.TimeSpan;
@@ -37,17 +44,18 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code millrace history}: lists the changes to a key, as far back as the AOF reaches. */
+/** {@code millrace history}: lists the changes to keys, as far back as the AOF reaches. */
 @Command(
     name = "history",
     description = {
-      "List the commands in an AOF that changed a key, each with its replication offset, the"
+      "List the commands in an AOF that changed a key or keys, each with its replication offset, the"
           + " time at which it was written, and its database. Commands appear as they were"
           + " replicated: an expiry as DEL, a script as the commands it ran.",
-      "Pass an offset to `millrace restore --to` to get the key as it was before that command."
+      "Pass an offset to `millrace restore --to` to get the key as it was before that command, or the same selection to `millrace undo` to take the commands back."
     },
     mixinStandardHelpOptions = true)
 public final class HistoryCommand implements Callable<Integer> {
+  private static final Pattern NUMBER = Pattern.compile("\\d{1,9}");
 
   private final PrintWriter out;
 
@@ -61,29 +69,27 @@ public final class HistoryCommand implements Callable<Integer> {
 
   @Mixin private final LocationOptions locations = new LocationOptions();
 
-  @Parameters(
-      index = "1",
-      paramLabel = "KEY",
-      description = "The exact key name, with \\xHH for any byte.")
-  private String key = "";
-
-  @Mixin private final Period period = new Period();
+  @Mixin private final CommandChoice choice = new CommandChoice();
 
   @Option(names = "--full", description = "Print values in full, without truncation.")
   private boolean full;
 
-  @Option(names = "--hex", description = "KEY is in hexadecimal, for a binary name.")
-  private boolean hex;
+  /** The listed commands of one name. */
+  private record Tally(long count, String firstTime, String lastTime) {
+    Tally plus(Tally later) {
+      return new Tally(count + later.count, firstTime, later.lastTime);
+    }
+  }
 
-  private List<byte[]> names = List.of();
-  private @Nullable TimeMark before;
-  private @Nullable TimeMark after;
+  private final Map<String, Tally> tallies = new LinkedHashMap<>();
+
+  /** The name of the current command, if it has matched. */
+  private @Nullable String matched;
 
   /** The currently selected database; null if no SELECT has been read yet. */
-  private @Nullable String database;
+  private @Nullable Integer database;
 
   private String migration = "";
-  private long commands;
   private boolean hasTimeSeries;
   private final Set<String> problems = new LinkedHashSet<>();
 
@@ -94,13 +100,14 @@ public final class HistoryCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    names = hex ? List.of(HexFormat.of().parseHex(key)) : KeyText.candidates(key);
+    boolean isEmpty = true;
     try (Location location = locations.open(where);
-        StreamKeys keys = new StreamKeys()) {
+        StreamKeys keys = new StreamKeys();
+ CommandChoice.Matcher matcher = choice.new Matcher()) {
       Set<String> notes = new LinkedHashSet<>();
       List<StreamRange> ranges =
           LiveFiles.retrying(() ->
-              period.rangesIn(
+              choice.period().rangesIn(
                   location.timelines(), notes::add, hole -> problems.add(FileErrors.of(hole))));
       notes.forEach(note -> out.println("# " + note));
       for (StreamRange range : ranges) {
@@ -112,25 +119,44 @@ public final class HistoryCommand implements Callable<Integer> {
             branch.isRestorable()
                 ? "# the oldest offset to restore to is " + branch.start()
                 : "# no offset can be restored");
+        tallies.clear();
         try (Work work = Work.begin("searching the AOF", range.to() - range.from())) {
-          list(range, keys, work);
+          list(range, keys, matcher, work);
         }
-        if (hasTimeSeries && branch.isRestorable()) {
+        isEmpty &= tallies.isEmpty();
+        if (matcher.hasMatchedAsPattern()) {
+          printTallies();
+        }
+        if (hasTimeSeries && branch.isRestorable() && !choice.keys().isAll()) {
           reportWriters(range);
         }
       }
+      Stream.of(choice.isPattern() ? matcher.ambiguity() : null, matcher.unseenCommands())
+          .filter(Objects::nonNull)
+          .forEach(note -> out.println("# " + note));
     }
     // What is intact has been listed, because it helps to choose an offset before the damage.
     if (!problems.isEmpty()) {
       throw new IOException("the list may lack commands: " + String.join("; ", problems));
     }
-    if (commands == 0) {
+    if (isEmpty) {
       out.println(
           "# no command in "
-              + (period.isGiven() ? "this period" : "the AOF")
-              + " changed this key");
+              + (choice.period().isGiven() ? "this period" : "the AOF")
+              + (choice.isPattern() ? " changed a key of this name or pattern" : " changed this key"));
     }
     return CommandLine.ExitCode.OK;
+  }
+
+  private void printTallies() {
+    tallies.forEach((name, tally) ->
+        out.printf(
+            Locale.ROOT,
+            "# %d %s, first %s, last %s%n",
+            tally.count,
+            KeyText.of(name.toUpperCase(Locale.ROOT).getBytes(StandardCharsets.ISO_8859_1)),
+            tally.firstTime,
+            tally.lastTime));
   }
 
   /** A compaction rule writes its destination without any command that names it. */
@@ -138,8 +164,9 @@ public final class HistoryCommand implements Callable<Integer> {
     for (long offset : List.of(range.from(), range.to())) {
       RestorePoint point =
           RestorePoint.verified(range.branch(), range.branch().restorableFrom(offset), null);
-      try (PastKeys past = point.load(new KeySelection(null, names))) {
-        past.writers()
+      try (PastKeys past = point.load(choice.keys())) {
+        past.writers().stream()
+            .filter(writer -> !past.selects(writer))
             .forEach(writer ->
                 problems.add(
                     "the commands on "
@@ -149,8 +176,7 @@ public final class HistoryCommand implements Callable<Integer> {
     }
   }
 
-  private boolean isWanted(StreamCursor command, MemorySegment bytes, StreamKeys keys)
-      throws IOException {
+  private boolean isCandidate(StreamCursor command, CommandChoice.Matcher matcher) {
     if (command.isNamed("exec")) {
       migration = "";
       return false;
@@ -164,16 +190,11 @@ public final class HistoryCommand implements Callable<Integer> {
     hasTimeSeries |=
         command.length(0) > 3 && (command.at(0, 0) | ' ') == 't' && command.at(0, 2) == '.';
     if (command.isNamed("select")) {
-      database = command.text(1);
+      String number = command.text(1);
+      database = NUMBER.matcher(number).matches() ? Integer.parseInt(number) : StreamWrites.UNKNOWN_DATABASE;
       return false;
     }
-    for (byte[] name : names) {
-      if (mentions(command, name) && keys.hasKey(bytesOf(command, bytes), name)) {
-        return true;
-      }
-    }
-    // These affect every key without naming one.
-    return command.isNamed("flushall") || command.isNamed("flushdb") || command.isNamed("swapdb");
+    return matcher.mayMatch(command);
   }
 
   /**
@@ -190,25 +211,13 @@ public final class HistoryCommand implements Callable<Integer> {
     return "";
   }
 
-  /** Whether any argument equals the key name. This cheap check rules out most commands. */
-  private static boolean mentions(StreamCursor command, byte[] name) {
-    for (int index = 1; index < command.count(); index++) {
-      if (command.is(index, name)) {
-        return true;
-      }
-    }
-    return false;
-  }
-
   private static MemorySegment bytesOf(StreamCursor command, MemorySegment bytes) {
     return bytes.asSlice(command.start(), command.end() - command.start());
   }
 
-  private void list(StreamRange range, StreamKeys keys, Work work) throws IOException {
+  private void list(StreamRange range, StreamKeys keys, CommandChoice.Matcher matcher, Work work) throws IOException {
     Branch branch = range.branch();
-    before = null;
-    after = branch.times().lastUpTo(range.from());
-    Iterator<TimeMark> times = branch.times().from(range.from());
+    CommandTimes times = new CommandTimes(branch, range.from());
     long reached = -1;
     for (Branch.Segment segment : range.segments()) {
       StreamRange part =
@@ -228,7 +237,7 @@ public final class HistoryCommand implements Callable<Integer> {
             segment.start(),
             part.to(),
             (start, bytes) -> {
-              long end = start + list(part, bytes, times, keys);
+              long end = start + list(part, bytes, times, keys, matcher);
               if (end < part.to() && part.to() < range.to()) {
                 throw new IOException(
                     segment.fileName() + " has no complete command at offset " + end);
@@ -246,45 +255,40 @@ public final class HistoryCommand implements Callable<Integer> {
 
   /** Lists the commands in a part of one segment, and returns how many bytes it has decoded. */
   private long list(
-      StreamRange part, MemorySegment bytes, Iterator<TimeMark> times, StreamKeys keys)
+      StreamRange part, MemorySegment bytes, CommandTimes times, StreamKeys keys, CommandChoice.Matcher matcher)
       throws IOException {
     CommandText text = new CommandText(full);
     long start = part.start();
     StreamCursor command = new StreamCursor(bytes);
     while (command.next()) {
-      if (isWanted(command, bytes, keys) && start + command.start() >= part.from()) {
-        if (database == null) {
-          int found = part.databaseAtStart(keys.commands(), _ -> {});
-          database = found == StreamWrites.UNKNOWN_DATABASE ? "?" : Integer.toString(found);
-        }
+      if (!isCandidate(command, matcher) || start + command.start() < part.from()) {
+        continue;
+      }
+      keys.decode(
+          0,
+          bytesOf(command, bytes),
+          (_, request) -> matched = matcher.matches(request) ? StreamKeys.nameOf(request) : null);
+      String name = matched;
+      if (name == null) {
+        continue;
+      }
+      if (database == null) {
+        database = part.databaseAtStart(keys.commands(), _ -> {});
+      }
+      if (choice.includesDatabase(name, database)) {
+        String time = times.describe(start + command.end());
         out.print(
             String.format(
                 Locale.ROOT,
                 "%14d  %-19s  db %s  ",
                 start + command.start(),
-                writtenAt(times, start + command.end()),
-                database));
+                time,
+                database == StreamWrites.UNKNOWN_DATABASE ? "?" : database.toString()));
         text.print(command, out);
         out.println(migration);
-        commands++;
+        tallies.merge(name, new Tally(1, time, time), Tally::plus);
       }
     }
     return command.end();
-  }
-
-  /**
-   * Formats the write time of the command that ends at {@code end}. If only an upper bound is
-   * known, prefixes it with "by". Calls must be in offset order.
-   */
-  private String writtenAt(Iterator<TimeMark> times, long end) {
-    while ((after == null || after.offset() < end) && times.hasNext()) {
-      before = after;
-      after = times.next();
-    }
-    if (after == null || after.offset() < end) {
-      return "-";
-    }
-    boolean known = before != null && after.millis() - before.millis() <= TimeSpan.GAP_MILLIS_MAX;
-    return (known ? "" : "by ") + Moment.of(after.millis());
   }
 }

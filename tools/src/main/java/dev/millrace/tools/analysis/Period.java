@@ -1,5 +1,6 @@
 package dev.millrace.tools.analysis;
 
+import dev.millrace.tools.aof.ShardList;
 import dev.millrace.aof.check.LogInspector;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.TimeMark;
@@ -23,10 +24,10 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * The options of {@code aof top} and {@code history} that select a time or offset range of the
+ * The options of {@code aof top}, {@code history} and {@code undo} that select a time or offset range of the
  * replication stream.
  */
-final class Period {
+public final class Period {
   @Spec(Spec.Target.MIXEE)
   private CommandSpec spec = CommandSpec.create();
 
@@ -60,8 +61,20 @@ final class Period {
 
   private record Bound(Kind kind, long value) {}
 
+  private record Bounds(Bound first, Bound last) {
+    boolean hasOffset() {
+      return first.kind == Kind.OFFSET || last.kind == Kind.OFFSET;
+    }
+  }
+
   boolean isGiven() {
     return from != null || to != null || fromOffset != null || toOffset != null;
+  }
+
+  /** Whether both ends are given, and mean the same at a later time. */
+  public boolean isFixed() {
+    return (from == null ? fromOffset != null : !Moment.isRelative(from))
+        && (to == null ? toOffset != null : !Moment.isRelative(to));
   }
 
   /** Decides what happens if a part of the period is missing. */
@@ -80,22 +93,82 @@ final class Period {
    */
   List<StreamRange> rangesIn(List<Timeline> timelines, Consumer<String> notes, Holes holes)
       throws IOException {
+    return rangesIn(timelines, boundsIn(timelines), notes, holes);
+  }
+
+  /** Like {@link #rangesIn}, but throws if the source may lack any command of the period. */
+  public List<StreamRange> wholeRangesIn(
+      List<Timeline> timelines, List<ShardList.Shard> shards, Consumer<String> notes)
+      throws IOException {
+    Bounds bounds = boundsIn(timelines);
+    List<StreamRange> ranges = rangesIn(timelines, bounds, notes, Holes.FAIL);
+    for (StreamRange range : ranges) {
+      if (!range.gaps().isEmpty()) {
+        throw range.branch().inGap("the period", range.gaps().getFirst());
+      }
+    }
+    for (Timeline timeline : timelines) {
+      ShardList.Shard shard =
+          shards.stream().filter(each -> each.name().equals(timeline.name())).findAny().orElse(null);
+      if (shard == null || bounds.last.kind != Kind.TIME || bounds.last.value > shard.absentUntil()) {
+        requireStarts(timeline, bounds);
+      }
+      if (shard == null || !shard.isGone()) {
+        requireEnd(timeline.newest(), bounds.last);
+      }
+    }
+    return ranges;
+  }
+
+  private static void requireStarts(Timeline timeline, Bounds bounds) throws IOException {
+    Branch former = null;
+    for (Branch branch : timeline.branches()) {
+      long start = branch.segments().isEmpty() ? 0 : branch.segments().getFirst().start();
+      boolean lacksEarlierWrites =
+          former == null
+              ? bounds.first.kind != Kind.OPEN && (start > 0 || branch.kind() == Branch.Kind.BACKUP)
+              : (branch.divergenceOffset() == 0 || start > branch.divergenceOffset())
+                  && offsetOf(bounds.last, former, Long.MAX_VALUE) > former.end();
+      if (lacksEarlierWrites && offsetOf(bounds.first, branch, Long.MIN_VALUE) < start) {
+        TimeMark first = branch.times().firstFrom(start);
+        throw new IOException(
+            "the period may have commands that %s lacks, because it begins at offset %d (%s). Choose a period that it covers, or another source"
+                .formatted(branch.address(), start, Moment.of(first == null ? 0 : first.millis())));
+      }
+      former = branch;
+    }
+  }
+
+  private static void requireEnd(Branch newest, Bound last) throws IOException {
+    if (last.kind == Kind.TIME ? !newest.times().reaches(last.value) : last.value > newest.end()) {
+      throw new IOException(
+          "the period may have commands that %s lacks, because it ends at offset %d (%s). Wait until it has caught up, or choose an earlier end"
+              .formatted(newest.address(), newest.end(), Moment.of(newest.times().latestMillis())));
+    }
+  }
+
+  private Bounds boundsIn(List<Timeline> timelines) throws IOException {
     Bound first = bound("--from", from, fromOffset, timelines.getFirst());
     Bound last = bound("--to", to, toOffset, timelines.getFirst());
     if (first.kind == last.kind && first.value > last.value) {
       throw refusal("--from is after --to");
     }
-    boolean byOffset = first.kind == Kind.OFFSET || last.kind == Kind.OFFSET;
-    if (byOffset && timelines.size() > 1) {
+    if (new Bounds(first, last).hasOffset() && timelines.size() > 1) {
       throw refusal("each shard has its own offsets: give times, or one shard's subdirectory");
     }
     if (first.kind == Kind.TIME) {
       first = new Bound(Kind.TIME, first.value / 1000 * 1000 - 1);
     }
+    return new Bounds(first, last);
+  }
+
+  private List<StreamRange> rangesIn(
+      List<Timeline> timelines, Bounds bounds, Consumer<String> notes, Holes holes)
+      throws IOException {
     List<StreamRange> ranges = new ArrayList<>();
     for (Timeline timeline : timelines) {
       for (Branch branch : timeline.branches()) {
-        ranges.add(rangeIn(timeline, branch, first, last, notes, holes));
+        ranges.add(rangeIn(timeline, branch, bounds.first, bounds.last, notes, holes));
       }
     }
     List<String> holding =
@@ -103,7 +176,7 @@ final class Period {
             .filter(range -> !range.isEmpty())
             .map(range -> range.branch().address())
             .toList();
-    if (byOffset && holding.size() > 1) {
+    if (bounds.hasOffset() && holding.size() > 1) {
       throw refusal(
           "these offsets exist in several histories; give times, or one of these branches: "
               + holding);

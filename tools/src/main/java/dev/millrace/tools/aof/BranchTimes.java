@@ -250,14 +250,7 @@ public final class BranchTimes {
     if (before == null) {
       throw new IOException("the AOF has no timestamps; restore to an offset");
     }
-    // The requested time is after the last timestamp. In a master's own AOF, that just means that
-    // nothing was written since. A backup or a replica, however, may lack later writes.
-    boolean isComplete =
-        isNewest
-            && branch.kind() == Branch.Kind.AOF
-            && before.origin() == TimeMark.Origin.MASTER
-            && branch.missingEnd().isEmpty();
-    if (!isComplete && millis / 1000 > before.millis() / 1000) {
+    if (!reaches(millis, before, isNewest)) {
       throw new IOException(
           Moment.of(millis)
               + (isNewest ? " is after the end of the backup" : " is in a gap of the backup")
@@ -273,6 +266,22 @@ public final class BranchTimes {
               + (isNewest ? "; without --to, `restore` takes the end" : ""));
     }
     return before;
+  }
+
+  /** Whether a newest branch has all writes up to this time. */
+  public boolean reaches(long millis) throws IOException {
+    TimeMark last = lastUpTo(branch.end());
+    return last != null && reaches(millis, last, true);
+  }
+
+  private boolean reaches(long millis, TimeMark last, boolean isNewest) {
+    // In a master's own AOF, a time after the last timestamp just means that nothing was written
+    // since. A backup or a replica, however, may lack later writes.
+    return millis / 1000 <= last.millis() / 1000
+        || (isNewest
+            && branch.kind() == Branch.Kind.AOF
+            && last.origin() == TimeMark.Origin.MASTER
+            && branch.missingEnd().isEmpty());
   }
 
   /** A pause that ends in a time of receipt may have been one of the link, not of the writes. */

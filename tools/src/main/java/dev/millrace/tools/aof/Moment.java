@@ -59,7 +59,7 @@ public final class Moment {
   }
 
   /** Whether the text is a time such as "now" or "5 seconds ago". */
-  static boolean isRelative(String typed) {
+  public static boolean isRelative(String typed) {
     String text = typed.strip().toLowerCase(Locale.ROOT);
     return isNow(text) || (!WALL_CLOCK.matcher(text).matches() && AMOUNT.matcher(text).lookingAt());
   }

@@ -1,5 +1,6 @@
 package dev.millrace.tools.aof;
 
+import java.util.function.Supplier;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.read.ReplayTarget;
@@ -42,10 +43,20 @@ public record RestorePoint(
    */
   public static RestorePoint verified(Branch branch, long wanted, @Nullable TimeMark time)
       throws IOException {
+    return verified(branch, wanted, wanted, time);
+  }
+
+  /** Creates a point at {@code to} whose replay passes every command from {@code from} on. */
+  public static RestorePoint spanning(Branch branch, long from, long to) throws IOException {
+    return verified(branch, from, to, null);
+  }
+
+  private static RestorePoint verified(
+      Branch branch, long baseUpTo, long wanted, @Nullable TimeMark time) throws IOException {
     if (wanted > branch.end()) {
       throw new IOException("the AOF ends at offset " + branch.end() + ", before " + wanted);
     }
-    Branch.Base base = intactBase(branch, wanted);
+    Branch.Base base = intactBase(branch, baseUpTo);
     List<Branch.Segment> segments = new ArrayList<>();
     long reached = base == null ? 0 : base.offset();
     Branch.Segment last =
@@ -168,11 +179,22 @@ public record RestorePoint(
 
   /** Rebuilds keys as of this point, and shows the progress. */
   public PastKeys load(KeySelection selection) throws IOException {
-    // To find what some keys depend on takes one more pass.
-    try (Work work =
-        Work.begin("rebuilding the keys", (selection.isAll() ? 1 : 2) * streamBytes())) {
+    try (Work work = rebuilding(selection)) {
       return PastKeys.load(new Shown(this, work), selection);
     }
+  }
+
+  /** As {@link PastKeys#observe}, and shows the progress. */
+  public void observe(KeySelection selection, Supplier<PastKeys.Observer> observers)
+      throws IOException {
+    try (Work work = rebuilding(selection)) {
+      PastKeys.observe(new Shown(this, work), selection, observers);
+    }
+  }
+
+  private Work rebuilding(KeySelection selection) {
+    // To find what some keys depend on takes one more pass.
+    return Work.begin("rebuilding the keys", (selection.isAll() ? 1 : 2) * streamBytes());
   }
 
   private record Shown(RestorePoint point, Work work) implements PastStream {

@@ -1,5 +1,6 @@
 package dev.millrace.tools.aof;
 
+import picocli.CommandLine.Mixin;
 import dev.millrace.aof.format.TimeMark;
 import java.io.IOException;
 import java.time.DateTimeException;
@@ -34,11 +35,7 @@ public final class RestoreTime {
       description = "As --to, but never read as Unix time.")
   private @Nullable Long offset;
 
-  @Option(
-      names = "--assume-empty-start",
-      description =
-          "Assert that the dataset was empty at offset 0, where a server's directory does not record it. If the server began from an RDB file or a full sync, the result lacks that data.")
-  private boolean assumesEmptyStart;
+  @Mixin private final EmptyStart emptyStart = new EmptyStart();
 
   private @Nullable Long parsedMillis;
 
@@ -76,9 +73,7 @@ public final class RestoreTime {
     List<ShardList.Shard> shards = location.shards();
     if (shards.isEmpty()) {
       Timeline timeline = location.timeline();
-      if (assumesEmptyStart) {
-        timeline.newest().assumeEmptyStart();
-      }
+      emptyStart.applyTo(timeline);
       return List.of(reportNotes(timeline, pointIn(timeline, line), notes));
     }
     if (offset != null

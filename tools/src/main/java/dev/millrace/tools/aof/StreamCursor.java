@@ -84,7 +84,12 @@ public final class StreamCursor {
 
   /** Whether an argument has these bytes. Keys differ mostly at their ends. */
   public boolean is(int argument, byte[] value) {
-    int left = lengths[argument] == value.length ? value.length : -1;
+    return lengths[argument] == value.length && startsWith(argument, value);
+  }
+
+  /** Whether an argument begins with these bytes. */
+  public boolean startsWith(int argument, byte[] value) {
+    int left = lengths[argument] >= value.length ? value.length : -1;
     while (left > 0 && at(argument, left - 1) == value[left - 1]) {
       left--;
     }

@@ -1,5 +1,7 @@
 package dev.millrace.tools.aof;
 
+import dev.millrace.engine.offline.SegmentDecoder;
+import dev.millrace.engine.offline.StreamChanges;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.OffsetRange;
 import dev.millrace.engine.command.CommandTable;
@@ -92,19 +94,46 @@ public record StreamRange(Branch branch, long from, long to) {
   public int read(CommandTable commands, StreamWrites.Visitor visitor, LongConsumer progress)
       throws IOException {
     try (StreamWrites writes = new StreamWrites(commands, start(), from, visitor)) {
-      for (Branch.Segment segment : segments()) {
-        try (LiveFiles files = new LiveFiles()) {
-          if (!files.tryHold(branch, segment)) {
-            throw new OvertakenException(segment);
-          }
-          read(segment, writes, progress);
-        }
-      }
+      read(writes, progress);
       return writes.database();
     }
   }
 
-  private void read(Branch.Segment segment, StreamWrites writes, LongConsumer progress)
+  /**
+   * Verifies and decodes the range, which must have no gap. The visitor also gets the commands
+   * between {@link #start} and {@link #from}.
+   */
+  public void readChanges(
+      CommandTable commands, StreamChanges.Visitor visitor, LongConsumer progress)
+      throws IOException {
+    requireComplete();
+    StreamChanges.FirstDatabase first =
+        () -> {
+          int database = databaseAtStart(commands, _ -> {});
+          if (database == StreamWrites.UNKNOWN_DATABASE) {
+            throw new IOException("the SELECT before it is no longer there");
+          }
+          return database;
+        };
+    if (!segments().isEmpty()) {
+      try (StreamChanges changes = new StreamChanges(commands, start(), first, visitor)) {
+        read(changes, progress);
+      }
+    }
+  }
+
+  private void read(SegmentDecoder decoder, LongConsumer progress) throws IOException {
+    for (Branch.Segment segment : segments()) {
+      try (LiveFiles files = new LiveFiles()) {
+        if (!files.tryHold(branch, segment)) {
+          throw new OvertakenException(segment);
+        }
+        read(segment, decoder, progress);
+      }
+    }
+  }
+
+  private void read(Branch.Segment segment, SegmentDecoder writes, LongConsumer progress)
       throws IOException {
     long end = Math.min(to, segment.end());
     Background verification = branch.begin(() -> branch.verify(segment, end));

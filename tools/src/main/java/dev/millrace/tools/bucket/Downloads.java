@@ -45,7 +45,7 @@ public final class Downloads implements Closeable {
     RESUMABLE
   }
 
-  private final Mode mode;
+  private Mode mode;
   private final Path root;
   private final Progress progress;
   private final Thread atExit = Thread.ofPlatform().unstarted(this::clearAtExit);
@@ -186,6 +186,12 @@ public final class Downloads implements Closeable {
       fetched.clear();
     }
     return path;
+  }
+
+  /** Deletes the downloaded files, and goes on as {@link Mode#LATEST}. */
+  public void keepOnlyLatest() throws IOException {
+    clear();
+    mode = Mode.LATEST;
   }
 
   /** Deletes the downloaded files. */

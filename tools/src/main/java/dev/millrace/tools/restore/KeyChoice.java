@@ -59,7 +59,11 @@ final class KeyChoice {
 
   /** Whether any selection or renaming option was given. */
   boolean isGiven() {
-    return !selection().isAll() || database != null || newName != null || !prefix.isEmpty();
+    return !selection().isAll() || database != null || renames();
+  }
+
+  boolean renames() {
+    return newName != null || !prefix.isEmpty();
   }
 
   /**

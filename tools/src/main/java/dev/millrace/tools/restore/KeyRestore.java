@@ -1,5 +1,6 @@
 package dev.millrace.tools.restore;
 
+import dev.millrace.engine.offline.PastKeys;
 import dev.millrace.tools.aof.RestorePoint;
 import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.resp.Login;
@@ -17,7 +18,7 @@ record KeyRestore(
     boolean dryRun,
     RestoreOutput out) {
   /** Loads and checks all shards first, so a failed check changes nothing. */
-  void run(List<RestorePoint> points) throws IOException {
+  void run(List<RestorePoint> points, LaterWrites laterWrites) throws IOException {
     try (OwnedKeys keys = new OwnedKeys();
         KeySender sender = connect()) {
       KeyChoice.Matches matches = choice.new Matches();
@@ -53,6 +54,9 @@ record KeyRestore(
       if (sender != null) {
         sender.evictions().forEach(each -> out.report(each.warning()));
       }
+      if (!choice.renames()) {
+        laterWrites.report(keys, this::isRestored, out);
+      }
       if (!choice.wantsOnlyKeys() && keys.hasFunctionLibraries() && server != null) {
         throw new IOException(
             "--into restores the keys, but not the function libraries. Restore into a directory,"
@@ -60,6 +64,12 @@ record KeyRestore(
                 + " with --keys '*'");
       }
     }
+  }
+
+  private boolean isRestored(RestorePoint point, PastKeys.PastKey key) {
+    return choice.includesDatabase(key.database())
+        && point.wasAlive(key)
+        && (keepExpired || !key.isExpiredAt(System.currentTimeMillis()));
   }
 
   private long send(List<RestorePoint> points, OwnedKeys keys, @Nullable KeySender sender)

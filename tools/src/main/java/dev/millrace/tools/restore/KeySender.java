@@ -1,5 +1,6 @@
 package dev.millrace.tools.restore;
 
+import dev.millrace.tools.restore.TargetServers.Redirection;
 import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.offline.PastKeys;
 import dev.millrace.tools.aof.KeyText;
@@ -20,15 +21,12 @@ import java.util.stream.Collectors;
 
 /**
  * Sends keys to a running server by RESTORE, in pipelined batches, and follows the redirections of
- * a cluster. A server with an eviction policy accepts keys that it has no room for, so this class
- * also tells what was evicted.
+ * a cluster.
  *
  * <p>Owned by: one thread.
  */
 final class KeySender implements AutoCloseable {
-  private static final int REPLY_SECONDS_MAX = 60;
   private static final int BATCH_KEYS = 256;
-  private static final int REDIRECTIONS_MAX = 16;
 
   /** A key with its target name and expiry. */
   private record Item(PastKeys.PastKey key, byte[] name, long expireAtMillis) {}
@@ -39,41 +37,14 @@ final class KeySender implements AutoCloseable {
     EXISTS
   }
 
-  /**
-   * One server.
-   *
-   * @param evictedBefore its evictions before it got the first key; negative if unknown
-   */
-  private record Target(Session session, long evictedBefore) {}
-
-  /**
-   * The evictions of one server during the restore.
-   *
-   * @param keys negative if the server does not tell
-   */
-  record Evictions(Address server, long keys) {
-    String warning() {
-      return keys < 0
-          ? "warning: %s does not show evicted_keys in INFO, so any eviction went unnoticed"
-              .formatted(server)
-          : "warning: %s has evicted %d keys meanwhile, because it has reached its maxmemory"
-              .formatted(server, keys);
-    }
-  }
-
-  private final Login login;
-  private final Address first;
-  private final Map<Address, Target> targets = new LinkedHashMap<>();
+  private final TargetServers servers;
   private final List<Item> batch = new ArrayList<>();
   private Request request = Request.RESTORE;
-  private int database;
   private long restored;
   private long missing;
 
   KeySender(Login login, Address first) throws IOException {
-    this.login = login;
-    this.first = first;
-    connection(first);
+    servers = new TargetServers(login, first);
   }
 
   /** Queues a key for sending. Its source dataset must stay loaded until {@link #flush}. */
@@ -105,7 +76,7 @@ final class KeySender implements AutoCloseable {
       return;
     }
     try {
-      deliver(first, batch, false, 0);
+      deliver(servers.first(), batch, false, 0);
     } catch (IOException e) {
       throw new IOException(
           (request == Request.RESTORE
@@ -125,22 +96,8 @@ final class KeySender implements AutoCloseable {
   }
 
   /** The servers that have evicted keys since this sender first reached them, or may have. */
-  List<Evictions> evictions() throws IOException {
-    List<Evictions> all = new ArrayList<>();
-    for (Target target : targets.values()) {
-      long now = evictedKeys(target.session);
-      // After CONFIG RESETSTAT the counter may be lower than before.
-      long keys = now < target.evictedBefore ? now : now - target.evictedBefore;
-      if (now < 0 || keys > 0) {
-        all.add(new Evictions(target.session.address(), now < 0 ? now : keys));
-      }
-    }
-    return all;
-  }
-
-  private static long evictedKeys(Session server) throws IOException {
-    String count = server.connection().infoIfAllowed("stats").text("evicted_keys");
-    return count.matches("\\d{1,18}") ? Long.parseLong(count) : -1;
+  List<TargetServers.Evictions> evictions() throws IOException {
+    return servers.evictions();
   }
 
   /** Fails if the server lacks this database. Call before the first key is sent. */
@@ -150,26 +107,24 @@ final class KeySender implements AutoCloseable {
     } catch (ErrorReply e) {
       throw new IOException(
           "nothing was restored: there are keys in database %d, which %s refuses (%s). Choose another with --db"
-              .formatted(number, first, e.text()),
+              .formatted(number, servers.first(), e.text()),
           e);
     }
   }
 
   private void select(int number) throws IOException {
-    if (number != database) {
+    if (number != servers.database()) {
       flush();
-      database = number;
-      for (Target target : targets.values()) {
-        target.session.configure("SELECT", Integer.toString(database));
-      }
+      servers.select(number);
     }
   }
 
   /** Loads function libraries on every master, replacing those of the same name. */
   void loadLibraries(List<byte[]> sources) throws IOException {
-    List<SlotRange> ranges = SlotRange.allOf(connection(first), first);
+    Address first = servers.first();
+    List<SlotRange> ranges = SlotRange.allOf(servers.connection(first), first);
     for (Address master : ranges.stream().map(SlotRange::master).distinct().toList()) {
-      RespConnection server = connection(master);
+      RespConnection server = servers.connection(master);
       for (byte[] source : sources) {
         server.write(ascii("FUNCTION"), ascii("LOAD"), ascii("REPLACE"), source);
         server.flush();
@@ -184,7 +139,7 @@ final class KeySender implements AutoCloseable {
 
   private void deliver(Address address, List<Item> items, boolean asking, int redirections)
       throws IOException {
-    RespConnection server = connection(address);
+    RespConnection server = servers.connection(address);
     for (Item item : items) {
       if (asking) {
         server.write(ascii("ASKING"));
@@ -192,14 +147,11 @@ final class KeySender implements AutoCloseable {
       try {
         write(item, server.requests());
       } catch (SocketException e) {
-        throw new IOException(
-            "%s closed the connection at the key '%s'. If the value is large, raise proto-max-bulk-len and client-query-buffer-limit there"
-                .formatted(address, KeyText.of(item.name)),
-            e);
+        throw new IOException(TargetServers.closedAt(address, item.name), e);
       }
     }
     server.flush();
-    Map<List<String>, List<Item>> redirected = new LinkedHashMap<>();
+    Map<Redirection, List<Item>> redirected = new LinkedHashMap<>();
     String outOfMemory = null;
     for (Item item : items) {
       try {
@@ -213,11 +165,11 @@ final class KeySender implements AutoCloseable {
           outOfMemory = outOfMemory == null ? refusal(address, item, e) : outOfMemory;
           continue;
         }
-        if (!e.text().matches("(MOVED|ASK) \\d+ \\S+") || redirections == REDIRECTIONS_MAX) {
+        Redirection next = Redirection.of(address, e.text());
+        if (next == null || redirections == TargetServers.REDIRECTIONS_MAX) {
           throw new IOException(refusal(address, item, e), e);
         }
-        String[] words = e.text().split(" ", -1);
-        redirected.computeIfAbsent(List.of(words[0], words[2]), _ -> new ArrayList<>()).add(item);
+        redirected.computeIfAbsent(next, _ -> new ArrayList<>()).add(item);
       }
     }
     if (outOfMemory != null) {
@@ -227,24 +179,13 @@ final class KeySender implements AutoCloseable {
                   .map(each -> "\n" + each.warning())
                   .collect(Collectors.joining()));
     }
-    for (Map.Entry<List<String>, List<Item>> next : redirected.entrySet()) {
-      deliver(
-          address.peer(next.getKey().getLast()),
-          next.getValue(),
-          next.getKey().getFirst().equals("ASK"),
-          redirections + 1);
+    for (Map.Entry<Redirection, List<Item>> next : redirected.entrySet()) {
+      deliver(next.getKey().to(), next.getValue(), next.getKey().isAsk(), redirections + 1);
     }
   }
 
   private static String refusal(Address address, Item item, ErrorReply error) {
-    return address
-        + " refused the key '"
-        + KeyText.of(item.name)
-        + "': "
-        + error.text()
-        + (error.text().matches("ERR (DUMP payload version|Bad data format).*")
-            ? ". The target must be Millrace, Valkey or Redis 7.0 or later, and know the key's type. Valkey takes expiring hash fields only from `restore --for-redis`"
-            : "");
+    return TargetServers.refusal(address, item.name, error.text());
   }
 
   private void write(Item item, RequestWriter out) throws IOException {
@@ -270,27 +211,12 @@ final class KeySender implements AutoCloseable {
     }
   }
 
-  private RespConnection connection(Address address) throws IOException {
-    Target target = targets.get(address);
-    if (target == null) {
-      Session session = new Session(login, address, REPLY_SECONDS_MAX);
-      target = new Target(session, evictedKeys(session));
-      targets.put(address, target);
-      if (database != 0) {
-        session.configure("SELECT", Integer.toString(database));
-      }
-    }
-    return target.session.connection();
-  }
-
   private static byte[] ascii(String text) {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 
   @Override
   public void close() throws IOException {
-    for (Target target : targets.values()) {
-      target.session.close();
-    }
+    servers.close();
   }
 }

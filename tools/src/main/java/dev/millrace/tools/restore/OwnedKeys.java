@@ -1,5 +1,6 @@
 package dev.millrace.tools.restore;
 
+import dev.millrace.engine.offline.StreamChanges;
 import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.offline.KeySelection;
 import dev.millrace.engine.offline.PastKeys;
@@ -148,6 +149,41 @@ final class OwnedKeys implements AutoCloseable {
         reader.accept(key);
       }
     });
+  }
+
+  /** Receives an owned key that is about to be removed. */
+  @FunctionalInterface
+  interface Removal {
+    void accept(RestorePoint point, PastKey key);
+  }
+
+  /** Removes a key from all shards, because its slot may have moved. */
+  void remove(int database, long address, int length, Removal removal) {
+    for (int i = 0; i < shards.size(); i++) {
+      Shard shard = shards.get(i);
+      PastKey key = shard.keys.find(database, address, length);
+      if (key != null) {
+        offer(shard, key, removal);
+        key.delete();
+      }
+    }
+  }
+
+  /** Removes one shard's keys in the databases that a command flushes or swaps. */
+  void removeAll(int index, StreamChanges.Change change, Removal removal) throws IOException {
+    Shard shard = shards.get(index);
+    for (int database : shard.keys.databases()) {
+      if (change.changesAllOf(database)) {
+        shard.keys.forEach(database, key -> offer(shard, key, removal));
+        shard.keys.flush(database);
+      }
+    }
+  }
+
+  private void offer(Shard shard, PastKey key, Removal removal) {
+    if (isOwned(shard, key)) {
+      removal.accept(shard.moves.point(), key);
+    }
   }
 
   /** See {@link PastKeys#skippedCommands}. */

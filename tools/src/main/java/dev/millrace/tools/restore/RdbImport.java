@@ -77,7 +77,7 @@ final class RdbImport {
 
   /** The server may have evicted only keys that it had before, so a third pass looks for ours. */
   private void requireNoneEvicted(RdbFile file, KeySender sender) throws IOException {
-    List<KeySender.Evictions> evictions = sender.evictions();
+    List<TargetServers.Evictions> evictions = sender.evictions();
     evictions.forEach(each -> report.accept(each.warning()));
     if (evictions.stream().noneMatch(each -> each.keys() > 0)) {
       return;

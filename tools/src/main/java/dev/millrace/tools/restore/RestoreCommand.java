@@ -1,5 +1,7 @@
 package dev.millrace.tools.restore;
 
+import java.util.List;
+import dev.millrace.tools.aof.RestorePoint;
 import dev.millrace.engine.recovery.UnsupportedCommandException;
 import dev.millrace.engine.snapshot.RdbFormatException;
 import dev.millrace.tools.aof.DirectoryLocation;
@@ -162,7 +164,8 @@ public final class RestoreCommand implements Callable<Integer> {
       if (ifExists && !location.exists() && location.shards().isEmpty()) {
         out.report(where + " holds no backup yet; nothing was restored.");
       } else if (made == null) {
-        keyRestore().run(points.pointsIn(location, line));
+        List<RestorePoint> chosen = points.pointsIn(location, line);
+        keyRestore().run(chosen, new LaterWrites(location, chosen, downloads));
       } else if (forRedis) {
         new RedisRestore(dryRun, out).run(location, points.pointsIn(location, line), made);
       } else if (master == null) {

@@ -217,6 +217,7 @@ class RestorablePeriodTest {
         "aof inspect DIR",
         "aof verify DIR",
         "history DIR key",
+        "undo DIR key",
         "restore DIR --dry-run"
       })
   void everyToolShouldRefuseADirectoryThatRedisWrote(String command) throws IOException {

@@ -325,6 +325,18 @@ class GapTest {
     assertThat(errorOf(run(history, "--from", steps.get(3).time()))).contains(GAP);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {OPEN, PARTLY_FETCHED})
+  void anUndoShouldRefuseAGapInItsPeriodAndNameALaterOne(String directory) {
+    List<Object> undo = List.of("undo", root.resolve(directory), "key");
+    long from = steps.getFirst().offset();
+
+    assertThat(errorOf(run(undo, "--from-offset", from))).contains(GAP);
+    assertThat(outputOf(run(undo, "--from-offset", from, "--to-offset", leftAt)))
+        .contains(GAP, "keys in conflict: 1");
+    assertThat(outputOf(run(undo, "--from-offset", baseAt))).contains("keys to restore: 1");
+  }
+
   @Test
   void anAnalysisShouldCountTheWritesOnBothSidesOfAGap() {
     assertThat(outputOf(aof("top", OPEN))).contains("\n3 writes");

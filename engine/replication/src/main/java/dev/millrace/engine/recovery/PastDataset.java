@@ -89,13 +89,24 @@ public final class PastDataset implements AutoCloseable {
    * Loads the keys that match {@code wanted} from the base snapshot, if any, then replays {@code
    * stream}. No key expires.
    *
+   * @param beforeCommand runs when a command of the stream is about to be executed or queued
    * @return how many commands depended on the clock, and had no time in {@code times}
    */
   public long load(
-      @Nullable Path base, Predicate<RdbEntry> wanted, ReplayTimes times, Commands stream)
+      @Nullable Path base, Predicate<RdbEntry> wanted, ReplayTimes times, Runnable beforeCommand, Commands stream)
       throws IOException {
     long[] undated = {0};
-    new DatasetLoader(config, dataset, commands, LoadProgress.NONE)
+    LoadProgress progress =
+        new LoadProgress() {
+          @Override
+          public void read(long bytes) {}
+
+          @Override
+          public void afterEach() {
+            beforeCommand.run();
+          }
+        };
+    new DatasetLoader(config, dataset, commands, progress)
         .replay(
             commands,
             replay -> {

@@ -50,7 +50,7 @@ public final class KeySelection {
   }
 
   /** These keys and some more. */
-  KeySelection and(List<byte[]> more) {
+  public KeySelection and(List<byte[]> more) {
     KeySelection wider =
         new KeySelection(pattern, Stream.concat(names.stream(), more.stream()).toList());
     wider.slots.or(slots);
@@ -70,7 +70,8 @@ public final class KeySelection {
     /** Rules out most other keys without an allocation. */
     private final BitSet hashes = new BitSet();
 
-    private final boolean isAll = isAll();
+    private final int hashMask = 16 * Integer.highestOneBit(Math.clamp(names.size(), 1 << 12, 1 << 24)) - 1;
+    final boolean isAll = isAll();
 
     public Filter() {
       if (pattern != null) {
@@ -86,8 +87,8 @@ public final class KeySelection {
       }
     }
 
-    private static int shortHash(long address, int length) {
-      return (char) Memory.hash(address, length);
+    private int shortHash(long address, int length) {
+      return (int) Memory.hash(address, length) & hashMask;
     }
 
     public boolean matches(long address, int length) {

@@ -1,10 +1,13 @@
 package dev.millrace.engine.offline;
 
+import java.io.UncheckedIOException;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import dev.millrace.aof.read.ReplayTarget;
 import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.command.CopyMarks;
 import dev.millrace.engine.core.Dataset;
-import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.keyspace.ExpiryMode;
@@ -126,6 +129,37 @@ public final class PastKeys implements AutoCloseable {
           || past.dataset().types.hashes().allFieldsExpireBefore(entry, millis);
     }
 
+    /** The last Unix time at which the key is not {@link #isGoneAt gone}. */
+    public long lastMillis() {
+      long alive = Entry.hasExpiry(entry) ? Entry.expireAt(entry) : Long.MAX_VALUE;
+      if (!Entry.hasExpiringFields(entry) || !isGoneAt(alive)) {
+        return alive;
+      }
+      long gone = alive;
+      for (alive = 0; gone - alive > 1; ) {
+        long middle = alive + (gone - alive) / 2;
+        if (isGoneAt(middle)) {
+          gone = middle;
+        } else {
+          alive = middle;
+        }
+      }
+      return alive;
+    }
+
+    /** A copy of the key's value, as the payload argument of RESTORE. */
+    public byte[] copyOfPayload() throws IOException {
+      ByteBuffer payload = payload(true);
+      byte[] copy = new byte[payload.remaining()];
+      payload.get(copy);
+      return copy;
+    }
+
+    /** Deletes the key, which is then no longer valid. */
+    public void delete() {
+      keyspace().database(database).delete(entry, keyspace().hashOf(entry));
+    }
+
     /**
      * Writes the key's value as the payload argument of RESTORE, without copying the whole value to
      * the heap.
@@ -163,6 +197,17 @@ public final class PastKeys implements AutoCloseable {
   public interface Reader {
     /** Called once per key. */
     void accept(PastKey key) throws IOException;
+  }
+
+  /** Looks at the keys in the course of a replay. */
+  @FunctionalInterface
+  public interface Observer {
+    /**
+     * Called when the keys are as they were before the command at {@code offset}, and last with
+     * {@code Long.MAX_VALUE}. Commands that change no selected key may get no call. The keys are
+     * valid only during the call.
+     */
+    void reached(long offset, PastKeys keys) throws IOException;
   }
 
   private final PastDataset past;
@@ -222,6 +267,25 @@ public final class PastKeys implements AutoCloseable {
 
   /** Rebuilds the selected keys, including those that have expired since. */
   public static PastKeys load(PastStream stream, KeySelection selection) throws IOException {
+    return load(stream, selection, null);
+  }
+
+  /**
+   * Replays the selected keys for an observer. The replay may have to be repeated, each time with a
+   * new observer, of which only the last has seen the right values.
+   */
+  public static void observe(
+      PastStream stream, KeySelection selection, Supplier<Observer> observers) throws IOException {
+    try {
+      load(stream, selection, observers).close();
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
+  }
+
+  private static PastKeys load(
+      PastStream stream, KeySelection selection, @Nullable Supplier<Observer> observers)
+      throws IOException {
     // Only a replay shows which keys are linked to the selected ones. It is then repeated with
     // them.
     Set<ByteBuffer> linked = new HashSet<>();
@@ -234,18 +298,18 @@ public final class PastKeys implements AutoCloseable {
         if (!selection.isAll()) {
           keys.collectLinks(wanted, linked);
         }
-        if (loaded.isAll()) {
-          // A filtered replay has shown that the selected keys depend on no unsupported data.
-          keys.keyspace().skipped().allow(!selection.isAll());
+        // A filtered replay has shown that the selected keys depend on no unsupported data.
+        keys.keyspace().skipped().allow(loaded.isAll() && !selection.isAll());
+        if (loaded.isAll() && observers == null) {
           keys.loadAll(stream);
           return keys;
         }
-        keys.loadNeeded(stream, times, wanted);
+        keys.loadNeeded(stream, times, wanted, observers == null ? (_, _) -> {} : observers.get());
       } catch (IOException | RuntimeException e) {
         keys.close();
         throw e;
       }
-      boolean needsAll = keys.needsWholeStream(selection);
+      boolean needsAll = !loaded.isAll() && keys.needsWholeStream(selection);
       boolean needsTimes = keys.undatedCommands > 0 && !times.equals(stream);
       if (linked.size() == known && !needsAll && !needsTimes) {
         return keys;
@@ -302,6 +366,7 @@ public final class PastKeys implements AutoCloseable {
             stream.baseFile(),
             _ -> true,
             stream,
+            () -> {},
             target -> {
               for (int part = 0; part < stream.parts(); part++) {
                 stream.read(part, target);
@@ -309,21 +374,31 @@ public final class PastKeys implements AutoCloseable {
             });
   }
 
-  private void loadNeeded(PastStream stream, ReplayTimes times, KeySelection.Filter wanted)
+  private void loadNeeded(PastStream stream, ReplayTimes times, KeySelection.Filter wanted, Observer observer)
       throws IOException {
+    // The filter runs ahead of the replay. It drops MULTI, so each command runs before the next.
+    Queue<Long> kept = new ArrayDeque<>();
     NeededKeys needed = new NeededKeys(past.commands(), wanted, stream);
     undatedCommands =
         past.load(
             stream.baseFile(),
             key -> needed.isNeeded(key.keyAddress(), key.keyLength(), 0),
             times,
+            () -> {
+              try {
+                observer.reached(kept.remove(), this);
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+            },
             target -> {
               ReplayTarget slices =
-                  new DatedSlices(times, (start, bytes) -> needed.filter(start, bytes, target));
+                  new DatedSlices(times, (start, bytes) -> needed.filter(start, bytes, kept::add, target));
               for (int part = 0; part < stream.parts(); part++) {
                 stream.read(part, slices);
               }
             });
+    observer.reached(Long.MAX_VALUE, this);
     skippedCommands = needed.skippedCommands();
   }
 
@@ -351,11 +426,43 @@ public final class PastKeys implements AutoCloseable {
   }
 
   private boolean matches(KeySelection.Filter filter, byte[] name) {
+    return filter.matches(addressOf(name), name.length);
+  }
+
+  private long addressOf(byte[] name) {
     if (scratch.bytes() < name.length) {
       scratch = scratch.exchange(name.length);
     }
     Memory.put(scratch.address(), name, 0, name.length);
-    return filter.matches(scratch.address(), name.length);
+    return scratch.address();
+  }
+
+  /** Looks up a selected key, also an expired one. */
+  public @Nullable PastKey find(int database, byte[] name) {
+    return find(database, addressOf(name), name.length);
+  }
+
+  /** The same for a name outside the heap. */
+  public @Nullable PastKey find(int database, long address, int length) {
+    if (database >= keyspace().databases() || !selected.matches(address, length)) {
+      return null;
+    }
+    long hash = keyspace().hash(address, length);
+    long entry = keyspace().database(database).findIncludingExpired(address, length, hash);
+    return entry == 0 ? null : new PastKey(database, entry);
+  }
+
+  /** The numbers of the databases that have keys. */
+  public List<Integer> databases() {
+    return IntStream.range(0, keyspace().databases())
+        .filter(number -> keyspace().database(number).size() > 0)
+        .boxed()
+        .toList();
+  }
+
+  /** Deletes the keys of a database. */
+  public void flush(int database) {
+    keyspace().database(database).flush(false);
   }
 
   /** How much memory the loaded keys take. */
@@ -365,21 +472,24 @@ public final class PastKeys implements AutoCloseable {
 
   /** Visits the selected keys in database order. */
   public void forEach(Reader reader) throws IOException {
-    Dataset dataset = past.dataset();
-    for (int i = 0; i < dataset.keyspace.databases(); i++) {
-      Database database = dataset.keyspace.database(i);
-      Queue<Long> found = new ArrayDeque<>();
-      long cursor = 0;
-      do {
-        cursor = database.iteration().scan(cursor, found::add);
-        while (!found.isEmpty()) {
-          long entry = found.remove();
-          if (selected.matches(Entry.keyAddress(entry), Entry.keyLength(entry))) {
-            reader.accept(new PastKey(i, entry));
-          }
-        }
-      } while (cursor != 0);
+    for (int database : databases()) {
+      forEach(database, reader);
     }
+  }
+
+  /** Visits the selected keys of one database. */
+  public void forEach(int database, Reader reader) throws IOException {
+    Queue<Long> found = new ArrayDeque<>();
+    long cursor = 0;
+    do {
+      cursor = keyspace().database(database).iteration().scan(cursor, found::add);
+      while (!found.isEmpty()) {
+        long entry = found.remove();
+        if (selected.matches(Entry.keyAddress(entry), Entry.keyLength(entry))) {
+          reader.accept(new PastKey(database, entry));
+        }
+      }
+    } while (cursor != 0);
   }
 
   @Override

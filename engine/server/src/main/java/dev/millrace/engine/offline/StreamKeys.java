@@ -1,5 +1,7 @@
 package dev.millrace.engine.offline;
 
+import java.util.Locale;
+import java.util.function.ObjIntConsumer;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.KeyFinder;
@@ -23,11 +25,11 @@ import java.util.stream.IntStream;
  * <p>Owned by: one thread.
  */
 public final class StreamKeys implements AutoCloseable {
+  private static final int NAME_BYTES_MAX = 64;
 
   private final PastDataset commands =
       new PastDataset(new Config(), Plugins.load(), EvictionPolicy.NOEVICTION);
   private final StreamDecoder decoder = new StreamDecoder(commands.commands());
-  private boolean found;
 
   /** Receives the commands of a stream. */
   @FunctionalInterface
@@ -66,29 +68,27 @@ public final class StreamKeys implements AutoCloseable {
     }
   }
 
-  /**
-   * Whether {@code key} is among the keys of a RESP-encoded command from the AOF. Any argument of
-   * an unknown command may be a key.
-   */
-  public boolean hasKey(MemorySegment command, byte[] key) throws IOException {
-    found = false;
-    decode(
-        0,
-        command,
-        (_, request) -> {
-          IntConsumer compare = each -> found |= isKey(request, each, key);
-          if (request.command() == null) {
-            IntStream.range(1, request.argc()).forEach(compare);
-          } else {
-            forEachKey(request, compare);
-          }
-        });
-    return found;
+  /** Like {@link #forEachKey}, but takes any argument of an unknown command for a key. */
+  public static void forEachPossibleKey(Request request, ObjIntConsumer<Request> visitor) {
+    if (!(request.command() instanceof Command command)) {
+      IntStream.range(1, request.argc()).forEach(argument -> visitor.accept(request, argument));
+    } else if (KeyFinder.hasOneKey(command) && command.firstKey() < request.argc()) {
+      visitor.accept(request, command.firstKey());
+    } else {
+      KeyFinder.forEach(command.resolveSubcommand(request), request, visitor);
+    }
   }
 
-  private static boolean isKey(Request request, int argument, byte[] key) {
-    return request.length(argument) == key.length
-        && Arrays.equals(Memory.bytes(request.address(argument), key.length), key);
+  /** A command's name in lower case, without its subcommand. */
+  public static String nameOf(Request request) {
+    return request.command() instanceof Command command
+        ? command.name()
+        : request.text(0, NAME_BYTES_MAX).toLowerCase(Locale.ROOT);
+  }
+
+  /** Whether the command of this name changes every key of a database, without naming one. */
+  public static boolean changesWholeDatabases(String name) {
+    return name.equals("flushall") || name.equals("flushdb") || name.equals("swapdb");
   }
 
   @Override

@@ -19,7 +19,7 @@ import java.util.function.ObjIntConsumer;
  *
  * <p>Owned by: one thread.
  */
-public final class StreamWrites implements AutoCloseable {
+public final class StreamWrites implements SegmentDecoder, AutoCloseable {
   public static final int UNKNOWN_DATABASE = -1;
 
   /**
@@ -75,12 +75,12 @@ public final class StreamWrites implements AutoCloseable {
     decoder.decode(bytes, 0, length, this::command);
   }
 
-  /** Decodes the complete commands in off-heap memory that begins at {@link #offset}. */
+  @Override
   public void decodeInPlace(MemorySegment bytes) throws IOException {
     long _ = decoder.decodeInPlace(bytes, this::command);
   }
 
-  /** The end offset of the last complete command. */
+  @Override
   public long offset() {
     return offset;
   }
@@ -92,7 +92,7 @@ public final class StreamWrites implements AutoCloseable {
 
   private void command(Request request) throws IOException {
     Command command = (Command) request.command();
-    String name = command != null ? command.name() : request.text(0, 64).toLowerCase(Locale.ROOT);
+    String name = StreamKeys.nameOf(request);
     if (name.equals("select") && request.argc() == 2) {
       database = (int) Decimal.parse(request.address(1), request.length(1));
     } else if (offset >= from && !FRAMING.contains(name)) {
