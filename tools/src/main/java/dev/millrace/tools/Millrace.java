@@ -99,7 +99,8 @@ public final class Millrace {
           public ParseResult parseArgs(String... arguments) {
             // Disable @file expansion for commands in which an @ argument is a key name or a Unix
             // time.
-            setExpandAtFiles(arguments.length == 0 || !arguments[0].matches("history|restore|undo|aof"));
+            setExpandAtFiles(
+                arguments.length == 0 || !arguments[0].matches("history|restore|undo|aof"));
             return super.parseArgs(arguments);
           }
         };

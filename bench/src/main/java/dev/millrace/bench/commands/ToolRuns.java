@@ -78,12 +78,16 @@ final class ToolRuns {
     return server;
   }
 
-  /** Repeats the writes on a fifth as many bytes of keys. */
+  /** Repeats the writes on a fifth as many bytes of keys. Halfway, a job deletes some users. */
   private void write(Template writes, RunningServer source, RunningServer stock)
       throws IOException {
     List<Batch> batches = new ArrayList<>();
     try (Wire first = new Wire(source.plainPort());
         Wire second = new Wire(stock.plainPort())) {
+      int users = 10 * Math.min(megabytes, 1000);
+      Batch created = new Template("HSET user:{k99999999} name {v20} visits {r}").batch(0, users);
+      first.exchange(created);
+      second.exchange(created);
       for (int round = 0; offset(source) < (long) megabytes << 20; round++) {
         if (offset(source) <= ((long) megabytes << 20) / 5) {
           int number = round;
@@ -94,6 +98,13 @@ final class ToolRuns {
           Batch batch = batches.get((10 * round + i) % batches.size());
           first.exchange(batch);
           second.exchange(batch);
+        }
+        if (!variables.containsKey("JOB_END") && offset(source) >= (long) megabytes << 19) {
+          Batch job = new Template("DEL user:{k99999999}").batch(0, users / 10);
+          variables.put("JOB_START", Long.toString(offset(source)));
+          first.exchange(job);
+          second.exchange(job);
+          variables.put("JOB_END", Long.toString(offset(source)));
         }
       }
     }

@@ -4,6 +4,7 @@ import dev.millrace.engine.offline.KeySelection;
 import dev.millrace.engine.offline.StreamKeys;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.tools.aof.KeyText;
+import dev.millrace.tools.aof.LocationOptions;
 import dev.millrace.tools.aof.StreamCursor;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -23,6 +24,14 @@ import picocli.CommandLine.Parameters;
 /** The options that select commands. What {@code history} lists, {@code undo} takes back. */
 public final class CommandChoice {
   private static final Pattern WILDCARD = Pattern.compile("[*?\\[]");
+
+  @Parameters(
+      index = "0",
+      paramLabel = "DIR",
+      description =
+          "A backup, a server's data directory, or its AOF directory (appendonlydir)."
+              + LocationOptions.OR_BUCKET)
+  private String where = "";
 
   @Parameters(
       index = "1",
@@ -51,6 +60,11 @@ public final class CommandChoice {
 
   @Option(names = "--hex", description = "KEY is in hexadecimal, for a binary name.")
   private boolean hex;
+
+  /** The directory or bucket to read. */
+  public String where() {
+    return where;
+  }
 
   public Period period() {
     return period;

@@ -1,28 +1,18 @@
 package dev.millrace.tools.analysis;
 
-import dev.millrace.tools.aof.CommandTimes;
-import java.nio.charset.StandardCharsets;
-import java.util.Map;
-import java.util.LinkedHashMap;
-import java.util.Objects;
-import java.util.stream.Stream;
-import java.util.regex.Pattern;
 import dev.millrace.aof.files.FileErrors;
-import dev.millrace.aof.format.TimeMark;
-import dev.millrace.aof.format.TimeSpan;
 import dev.millrace.engine.command.MigrationLabel;
-import dev.millrace.engine.offline.KeySelection;
 import dev.millrace.engine.offline.PastKeys;
 import dev.millrace.engine.offline.StreamKeys;
 import dev.millrace.engine.offline.StreamWrites;
 import dev.millrace.tools.aof.Background;
 import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.CommandText;
+import dev.millrace.tools.aof.CommandTimes;
 import dev.millrace.tools.aof.KeyText;
 import dev.millrace.tools.aof.LiveFiles;
 import dev.millrace.tools.aof.Location;
 import dev.millrace.tools.aof.LocationOptions;
-import dev.millrace.tools.aof.Moment;
 import dev.millrace.tools.aof.RestorePoint;
 import dev.millrace.tools.aof.StreamCursor;
 import dev.millrace.tools.aof.StreamRange;
@@ -30,19 +20,22 @@ import dev.millrace.tools.terminal.Work;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.lang.foreign.MemorySegment;
-import java.util.HexFormat;
-import java.util.Iterator;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** {@code millrace history}: lists the changes to keys, as far back as the AOF reaches. */
 @Command(
@@ -58,14 +51,6 @@ public final class HistoryCommand implements Callable<Integer> {
   private static final Pattern NUMBER = Pattern.compile("\\d{1,9}");
 
   private final PrintWriter out;
-
-  @Parameters(
-      index = "0",
-      paramLabel = "DIR",
-      description =
-          "The server's data directory or its AOF directory (appendonlydir)."
-              + LocationOptions.OR_BUCKET)
-  private String where = "";
 
   @Mixin private final LocationOptions locations = new LocationOptions();
 
@@ -101,14 +86,16 @@ public final class HistoryCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     boolean isEmpty = true;
-    try (Location location = locations.open(where);
+    try (Location location = locations.open(choice.where());
         StreamKeys keys = new StreamKeys();
- CommandChoice.Matcher matcher = choice.new Matcher()) {
+        CommandChoice.Matcher matcher = choice.new Matcher()) {
       Set<String> notes = new LinkedHashSet<>();
       List<StreamRange> ranges =
           LiveFiles.retrying(() ->
-              choice.period().rangesIn(
-                  location.timelines(), notes::add, hole -> problems.add(FileErrors.of(hole))));
+              choice
+                  .period()
+                  .rangesIn(
+                      location.timelines(), notes::add, hole -> problems.add(FileErrors.of(hole))));
       notes.forEach(note -> out.println("# " + note));
       for (StreamRange range : ranges) {
         Branch branch = range.branch();
@@ -143,7 +130,9 @@ public final class HistoryCommand implements Callable<Integer> {
       out.println(
           "# no command in "
               + (choice.period().isGiven() ? "this period" : "the AOF")
-              + (choice.isPattern() ? " changed a key of this name or pattern" : " changed this key"));
+              + (choice.isPattern()
+                  ? " changed a key of this name or pattern"
+                  : " changed this key"));
     }
     return CommandLine.ExitCode.OK;
   }
@@ -191,7 +180,10 @@ public final class HistoryCommand implements Callable<Integer> {
         command.length(0) > 3 && (command.at(0, 0) | ' ') == 't' && command.at(0, 2) == '.';
     if (command.isNamed("select")) {
       String number = command.text(1);
-      database = NUMBER.matcher(number).matches() ? Integer.parseInt(number) : StreamWrites.UNKNOWN_DATABASE;
+      database =
+          NUMBER.matcher(number).matches()
+              ? Integer.parseInt(number)
+              : StreamWrites.UNKNOWN_DATABASE;
       return false;
     }
     return matcher.mayMatch(command);
@@ -215,7 +207,8 @@ public final class HistoryCommand implements Callable<Integer> {
     return bytes.asSlice(command.start(), command.end() - command.start());
   }
 
-  private void list(StreamRange range, StreamKeys keys, CommandChoice.Matcher matcher, Work work) throws IOException {
+  private void list(StreamRange range, StreamKeys keys, CommandChoice.Matcher matcher, Work work)
+      throws IOException {
     Branch branch = range.branch();
     CommandTimes times = new CommandTimes(branch, range.from());
     long reached = -1;
@@ -255,7 +248,11 @@ public final class HistoryCommand implements Callable<Integer> {
 
   /** Lists the commands in a part of one segment, and returns how many bytes it has decoded. */
   private long list(
-      StreamRange part, MemorySegment bytes, CommandTimes times, StreamKeys keys, CommandChoice.Matcher matcher)
+      StreamRange part,
+      MemorySegment bytes,
+      CommandTimes times,
+      StreamKeys keys,
+      CommandChoice.Matcher matcher)
       throws IOException {
     CommandText text = new CommandText(full);
     long start = part.start();

@@ -1,6 +1,5 @@
 package dev.millrace.tools.analysis;
 
-import dev.millrace.tools.aof.ShardList;
 import dev.millrace.aof.check.LogInspector;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.TimeMark;
@@ -8,6 +7,7 @@ import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.DirectoryBranch;
 import dev.millrace.tools.aof.Moment;
 import dev.millrace.tools.aof.RestoreTime;
+import dev.millrace.tools.aof.ShardList;
 import dev.millrace.tools.aof.StreamRange;
 import dev.millrace.tools.aof.Timeline;
 import java.io.IOException;
@@ -24,8 +24,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * The options of {@code aof top}, {@code history} and {@code undo} that select a time or offset range of the
- * replication stream.
+ * The options of {@code aof top}, {@code history} and {@code undo} that select a time or offset
+ * range of the replication stream.
  */
 public final class Period {
   @Spec(Spec.Target.MIXEE)
@@ -109,8 +109,13 @@ public final class Period {
     }
     for (Timeline timeline : timelines) {
       ShardList.Shard shard =
-          shards.stream().filter(each -> each.name().equals(timeline.name())).findAny().orElse(null);
-      if (shard == null || bounds.last.kind != Kind.TIME || bounds.last.value > shard.absentUntil()) {
+          shards.stream()
+              .filter(each -> each.name().equals(timeline.name()))
+              .findAny()
+              .orElse(null);
+      if (shard == null
+          || bounds.last.kind != Kind.TIME
+          || bounds.last.value > shard.absentUntil()) {
         requireStarts(timeline, bounds);
       }
       if (shard == null || !shard.isGone()) {
@@ -144,6 +149,9 @@ public final class Period {
       throw new IOException(
           "the period may have commands that %s lacks, because it ends at offset %d (%s). Wait until it has caught up, or choose an earlier end"
               .formatted(newest.address(), newest.end(), Moment.of(newest.times().latestMillis())));
+    }
+    if (last.kind == Kind.TIME && last.value / 1000 > System.currentTimeMillis() / 1000) {
+      throw new IOException("--to is in the future, so the period may get more commands");
     }
   }
 

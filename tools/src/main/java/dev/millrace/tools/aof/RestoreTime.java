@@ -1,6 +1,5 @@
 package dev.millrace.tools.aof;
 
-import picocli.CommandLine.Mixin;
 import dev.millrace.aof.format.TimeMark;
 import java.io.IOException;
 import java.time.DateTimeException;
@@ -12,6 +11,7 @@ import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 

@@ -1,11 +1,11 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.engine.offline.SegmentDecoder;
-import dev.millrace.engine.offline.StreamChanges;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.OffsetRange;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.offline.SegmentDecoder;
+import dev.millrace.engine.offline.StreamChanges;
 import dev.millrace.engine.offline.StreamWrites;
 import dev.millrace.engine.recovery.RdbAux;
 import java.io.EOFException;

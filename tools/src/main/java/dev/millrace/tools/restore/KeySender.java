@@ -1,15 +1,13 @@
 package dev.millrace.tools.restore;
 
-import dev.millrace.tools.restore.TargetServers.Redirection;
 import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.offline.PastKeys;
-import dev.millrace.tools.aof.KeyText;
 import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.resp.ErrorReply;
 import dev.millrace.tools.resp.Login;
 import dev.millrace.tools.resp.RespConnection;
-import dev.millrace.tools.resp.Session;
 import dev.millrace.tools.resp.SlotRange;
+import dev.millrace.tools.restore.TargetServers.Redirection;
 import java.io.IOException;
 import java.net.SocketException;
 import java.nio.charset.StandardCharsets;

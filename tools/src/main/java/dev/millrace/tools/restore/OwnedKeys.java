@@ -1,10 +1,10 @@
 package dev.millrace.tools.restore;
 
-import dev.millrace.engine.offline.StreamChanges;
 import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.offline.KeySelection;
 import dev.millrace.engine.offline.PastKeys;
 import dev.millrace.engine.offline.PastKeys.PastKey;
+import dev.millrace.engine.offline.StreamChanges;
 import dev.millrace.engine.offline.StreamKeys;
 import dev.millrace.tools.aof.Moment;
 import dev.millrace.tools.aof.RestorePoint;

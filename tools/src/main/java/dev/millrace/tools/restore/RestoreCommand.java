@@ -1,13 +1,12 @@
 package dev.millrace.tools.restore;
 
-import java.util.List;
-import dev.millrace.tools.aof.RestorePoint;
 import dev.millrace.engine.recovery.UnsupportedCommandException;
 import dev.millrace.engine.snapshot.RdbFormatException;
 import dev.millrace.tools.aof.DirectoryLocation;
 import dev.millrace.tools.aof.LiveFiles;
 import dev.millrace.tools.aof.Location;
 import dev.millrace.tools.aof.LocationOptions;
+import dev.millrace.tools.aof.RestorePoint;
 import dev.millrace.tools.aof.RestoreTime;
 import dev.millrace.tools.bucket.Downloads;
 import dev.millrace.tools.resp.Address;
@@ -17,6 +16,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;

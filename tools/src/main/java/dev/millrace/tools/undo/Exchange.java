@@ -15,8 +15,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands for one batch: WATCH and read the keys, then write them in one transaction.
- * All use one connection, because a new one would not watch the keys.
+ * The commands for one batch: WATCH and read the keys, then write them in one transaction. All use
+ * one connection, because a new one would not watch the keys.
  *
  * <p>Owned by: one thread.
  */

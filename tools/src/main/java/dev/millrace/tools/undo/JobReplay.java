@@ -83,7 +83,8 @@ final class JobReplay {
     PastKeys.Reader before =
         found -> {
           ChangedKey key =
-              job.keys.changedIn(stream, flush.unit(), found.database(), found.name(), found.slot());
+              job.keys.changedIn(
+                  stream, flush.unit(), found.database(), found.name(), found.slot());
           if (key != null) {
             copyBefore(key, flush.unit(), found);
           }
@@ -106,13 +107,15 @@ final class JobReplay {
       if (flush.database() < 0
           ? job.choice.includesDatabase(database)
           : flush.database() == database) {
-        keys.forEach(
-            database,
-            key -> {
-              if (!key.isCopyMark()) {
-                reader.accept(key);
-              }
-            });
+        try (KeySelection.Filter chosen = job.choice.keys().new Filter()) {
+          keys.forEach(
+              database,
+              key -> {
+                if (!key.isCopyMark() && (key.isIn(chosen) || job.keys.find(database, key.name()) != null)) {
+                  reader.accept(key);
+                }
+              });
+        }
       }
     }
   }

@@ -26,7 +26,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code millrace undo}: takes back the commands that {@code history} lists for a selection. */
@@ -44,14 +43,6 @@ public final class UndoCommand implements Callable<Integer> {
   private static final int CONFLICTS_LEFT = 3;
 
   private final PrintWriter out;
-
-  @Parameters(
-      index = "0",
-      paramLabel = "DIR",
-      description =
-          "A backup, a server's data directory, or its AOF directory (appendonlydir)."
-              + LocationOptions.OR_BUCKET)
-  private String where = "";
 
   @Mixin private final LocationOptions locations = new LocationOptions();
   @Mixin private final CommandChoice choice = new CommandChoice();
@@ -108,7 +99,7 @@ public final class UndoCommand implements Callable<Integer> {
           servers == null ? new SourceOnly(undo, values) : new LiveKeys(servers, undo, values);
       Downloads downloads =
           new Downloads(Downloads.Mode.ALL, locations.workDirectory(), this::print);
-      try (Location location = locations.open(where, downloads);
+      try (Location location = locations.open(choice.where(), downloads);
           CommandChoice.Matcher matcher = choice.new Matcher()) {
         Job job = new Job(choice, matcher, periodsIn(location), repeatsKeys);
         job.read(values, this::note);

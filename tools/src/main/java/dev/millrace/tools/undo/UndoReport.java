@@ -45,7 +45,10 @@ record UndoReport(PrintWriter out, Job job, List<ChangedKey> keys) {
         out.println(
             "%-8s  db %s  %s%s"
                 .formatted(
-                    word, key.database, KeyText.of(key.name), reason.isEmpty() ? "" : "  # " + reason));
+                    word,
+                    key.database,
+                    KeyText.of(key.name),
+                    reason.isEmpty() ? "" : "  # " + reason));
       }
     }
   }
@@ -68,7 +71,8 @@ record UndoReport(PrintWriter out, Job job, List<ChangedKey> keys) {
     }
     if (!job.choice.keys().isAll()
         && job.streams.stream().anyMatch(stream -> !stream.flushes.isEmpty())) {
-      out.println("note: of the keys that a flush deleted, only those that KEY matches are put back");
+      out.println(
+          "note: of the keys that a flush deleted, only those that KEY matches are put back");
     }
   }
 
@@ -95,7 +99,8 @@ record UndoReport(PrintWriter out, Job job, List<ChangedKey> keys) {
     if (job.streams.size() == 1) {
       JobStream only = job.streams.getFirst();
       return "--from-offset %s --to-offset %s"
-          .formatted(Math.max(only.start, only.period.from()), Math.min(only.end, only.period.to()));
+          .formatted(
+              Math.max(only.start, only.period.from()), Math.min(only.end, only.period.to()));
     }
     LongSummaryStatistics times = new LongSummaryStatistics();
     for (JobStream stream : job.ownStreams()) {

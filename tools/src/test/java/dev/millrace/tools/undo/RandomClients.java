@@ -5,7 +5,7 @@ import dev.millrace.engine.testing.RespClient;
 import dev.millrace.engine.testing.RespError;
 import dev.millrace.tools.Replies;
 import dev.millrace.tools.Waits;
-import dev.millrace.tools.undo.UndoModel.Key;
+import dev.millrace.tools.undo.UndoModel.ModelKey;
 import dev.millrace.tools.undo.UndoModel.Unit;
 import dev.millrace.tools.undo.UndoModel.Write;
 import java.util.ArrayList;
@@ -25,10 +25,19 @@ final class RandomClients {
 
   private static final List<String> COMMANDS =
       List.of(
-          "SET", "SET", "HSET", "HSET", "DEL", "RENAME", "MOVE", "PEXPIREAT", "APPEND", "HINCRBY",
+          "SET",
+          "SET",
+          "HSET",
+          "HSET",
+          "DEL",
+          "RENAME",
+          "MOVE",
+          "PEXPIREAT",
+          "APPEND",
+          "HINCRBY",
           "UNLINK");
 
-  private record Request(List<String> words, List<Key> keys) {
+  private record Request(List<String> words, List<ModelKey> keys) {
     String storedName() {
       return words.getFirst().equals("PEXPIRE") ? "PEXPIREAT" : words.getFirst();
     }
@@ -43,7 +52,7 @@ final class RandomClients {
   private final List<Peer> targets;
 
   private final int databases;
-  private final List<Key> keys = new ArrayList<>();
+  private final List<ModelKey> keys = new ArrayList<>();
 
   RandomClients(long seed, Peer source, List<Peer> targets, int databases) {
     this.random = new SplittableRandom(seed);
@@ -62,18 +71,18 @@ final class RandomClients {
     return 3 * NAMES / databases;
   }
 
-  private static Key keyOf(int database, int shard, int number) {
+  private static ModelKey keyOf(int database, int shard, int number) {
     String prefix = number < OTHER_NAMES ? "tmp" : "user";
-    return new Key(database, prefix + ":{" + "ba".charAt(shard) + "}:" + number);
+    return new ModelKey(database, prefix + ":{" + "ba".charAt(shard) + "}:" + number);
   }
 
-  private Peer targetOf(Key key) {
+  private Peer targetOf(ModelKey key) {
     return targets.get(key.name().contains("{b}") ? 0 : 1);
   }
 
   /** Gives most keys a value. */
   void fill() {
-    for (Key key : keys) {
+    for (ModelKey key : keys) {
       if (random.nextInt(5) > 0) {
         run(List.of(request(random.nextBoolean() ? "SET" : "HSET", key, key)), false, true);
       }
@@ -84,9 +93,12 @@ final class RandomClients {
   void write(boolean isInPeriod) {
     int database = random.nextInt(databases);
     int shard = random.nextInt(2);
-    Key key = keyOf(database, shard, random.nextInt(names()));
+    ModelKey key = keyOf(database, shard, random.nextInt(names()));
     if (random.nextInt(15) == 0) {
-      run(List.of(new Request(List.of("PEXPIRE", key.name(), "5"), List.of(key))), isInPeriod, true);
+      run(
+          List.of(new Request(List.of("PEXPIRE", key.name(), "5"), List.of(key))),
+          isInPeriod,
+          true);
       Waits.pause(10);
       // A read makes each server delete it.
       valueOn(source, key);
@@ -95,7 +107,7 @@ final class RandomClients {
     }
     List<Request> requests = new ArrayList<>();
     for (int left = random.nextInt(4) == 0 ? 3 : 1; left > 0; left--) {
-      Key other = keyOf(database, shard, random.nextInt(names()));
+      ModelKey other = keyOf(database, shard, random.nextInt(names()));
       requests.add(request(COMMANDS.get(random.nextInt(COMMANDS.size())), key, other));
       key = random.nextBoolean() ? key : other;
     }
@@ -104,13 +116,13 @@ final class RandomClients {
 
   /** Changes a value on the target only, as if the source lagged. */
   void writeLate() {
-    Key key = keys.get(random.nextInt(keys.size()));
+    ModelKey key = keys.get(random.nextInt(keys.size()));
     run(List.of(request(random.nextBoolean() ? "APPEND" : "HINCRBY", key, key)), false, false);
   }
 
   /** Flushes the last database during the period. */
   void flush() {
-    List<Key> flushed = keys.stream().filter(key -> key.database() == databases - 1).toList();
+    List<ModelKey> flushed = keys.stream().filter(key -> key.database() == databases - 1).toList();
     units.add(new Unit(true, List.of(new Write("FLUSHDB", flushed)), valuesOf(flushed)));
     for (Peer server : Stream.concat(Stream.of(source), targets.stream()).distinct().toList()) {
       server.client().text("SELECT", databases - 1);
@@ -118,17 +130,19 @@ final class RandomClients {
     }
   }
 
-  private Request request(String command, Key key, Key other) {
+  private Request request(String command, ModelKey key, ModelKey other) {
     String name = key.name();
     String value = "v" + random.nextInt(1_000_000);
-    Key moved = new Key((key.database() + 1) % databases, name);
+    ModelKey moved = new ModelKey((key.database() + 1) % databases, name);
     return switch (command) {
-      case "HSET" -> new Request(List.of(command, name, "f" + random.nextInt(3), value), List.of(key));
+      case "HSET" ->
+          new Request(List.of(command, name, "f" + random.nextInt(3), value), List.of(key));
       case "HINCRBY" -> new Request(List.of(command, name, "n", "1"), List.of(key));
       case "APPEND" -> new Request(List.of(command, name, value), List.of(key));
       case "UNLINK" -> new Request(List.of(command, name), List.of(key));
       case "PEXPIREAT" ->
-          new Request(List.of(command, name, "9000000" + random.nextInt(100_000, 999_999)), List.of(key));
+          new Request(
+              List.of(command, name, "9000000" + random.nextInt(100_000, 999_999)), List.of(key));
       case String _ when command.matches("DEL|RENAME") && !key.equals(other) ->
           new Request(List.of(command, name, other.name()), List.of(key, other));
       case String _ when command.equals("MOVE") && databases > 1 ->
@@ -138,8 +152,8 @@ final class RandomClients {
   }
 
   private void run(List<Request> requests, boolean isInPeriod, boolean reachesSource) {
-    Key first = requests.getFirst().keys.getFirst();
-    Map<Key, String> before =
+    ModelKey first = requests.getFirst().keys.getFirst();
+    Map<ModelKey, String> before =
         valuesOf(requests.stream().flatMap(request -> request.keys.stream()).toList());
     boolean isScript = random.nextBoolean();
     List<?> replies = send(targetOf(first), first.database(), requests, isScript);
@@ -175,17 +189,17 @@ final class RandomClients {
   }
 
   /** All values on the target. */
-  Map<Key, String> values() {
+  Map<ModelKey, String> values() {
     return valuesOf(keys);
   }
 
-  private Map<Key, String> valuesOf(List<Key> wanted) {
-    Map<Key, String> values = new HashMap<>();
+  private Map<ModelKey, String> valuesOf(List<ModelKey> wanted) {
+    Map<ModelKey, String> values = new HashMap<>();
     wanted.forEach(key -> values.put(key, valueOn(targetOf(key), key)));
     return values;
   }
 
-  private static String valueOn(Peer server, Key key) {
+  private static String valueOn(Peer server, ModelKey key) {
     RespClient client = server.client();
     client.text("SELECT", key.database());
     String type = client.text("TYPE", key.name());

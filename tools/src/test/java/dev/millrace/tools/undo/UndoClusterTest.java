@@ -79,14 +79,14 @@ class UndoClusterTest {
   void keysShouldBeUndoneWhereverTheyAreWhileTheirSlotMoves() throws IOException {
     first.send("MSET {b}stays old {b}moves old {b}written old {b}deleted old");
     first.job("MSET {b}stays bad {b}moves bad {b}written bad {b}new bad; DEL {b}deleted");
-    Interception.Action halfAMove =
+    TransactionGate.Action halfAMove =
         () -> {
           beginMove();
           move("{b}moves", "{b}written", "{b}new");
           second.send("ASKING; SET {b}written later");
         };
 
-    try (Interception proxy = new Interception(first.server.port(), 1, halfAMove)) {
+    try (TransactionGate proxy = new TransactionGate(first.server.port(), 1, halfAMove)) {
       assertThat(outputOf(first.undo("*", "--into", proxy.address(), "--apply"), 3))
           .contains("keys restored: 3", "keys deleted: 1", "conflict  db 0  {b}written");
     }
@@ -115,10 +115,12 @@ class UndoClusterTest {
 
     assertThat(outputOf(CommandLineRun.of(undo.toArray()), 0)).contains("--from '20");
     CommandLineRun run =
-        CommandLineRun.of(Stream.concat(undo.stream(), Stream.of("--to=@" + to, "--apply")).toArray());
+        CommandLineRun.of(
+            Stream.concat(undo.stream(), Stream.of("--to=@" + to, "--apply")).toArray());
 
     assertThat(outputOf(run, 3))
-        .contains("keys restored: 2", "{b}same  # written since by SET", "{b}both  # it was also in");
+        .contains(
+            "keys restored: 2", "{b}same  # written since by SET", "{b}both  # it was also in");
     assertThat(second.text("MGET {b}clean {b}same {b}both {b}bystander"))
         .isEqualTo("[old, bad, worse, old]");
     assertThat(second.text("GET {a}flushed")).isEqualTo("old");
@@ -137,7 +139,14 @@ class UndoClusterTest {
 
     CommandLineRun run =
         CommandLineRun.of(
-            "undo", backup, "*", "--from=@" + from, "--to=@" + to, "--into", first.address(), "--apply");
+            "undo",
+            backup,
+            "*",
+            "--from=@" + from,
+            "--to=@" + to,
+            "--into",
+            first.address(),
+            "--apply");
 
     assertThat(outputOf(run, 3)).contains("keys deleted: 1");
     assertThat(first.text("GET {b}imported")).isEqualTo("kept");

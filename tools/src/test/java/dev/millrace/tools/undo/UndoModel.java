@@ -16,13 +16,13 @@ final class UndoModel {
       Set.of("SET", "HSET", "DEL", "RENAME", "MOVE", "PEXPIREAT", "FLUSHDB");
   static final String ABSENT = "none";
 
-  record Key(int database, String name) {}
+  record ModelKey(int database, String name) {}
 
   /** A command that has changed these keys. A move's source comes first. */
-  record Write(String command, List<Key> keys) {}
+  record Write(String command, List<ModelKey> keys) {}
 
   /** A transaction, a script or a command, and the values of its keys before it. */
-  record Unit(boolean isInPeriod, List<Write> writes, Map<Key, String> before) {
+  record Unit(boolean isInPeriod, List<Write> writes, Map<ModelKey, String> before) {
     boolean selects(Write write) {
       return isInPeriod
           && JOB_COMMANDS.contains(write.command)
@@ -30,23 +30,23 @@ final class UndoModel {
     }
   }
 
-  private record Move(Key from, Key to) {}
+  private record Move(ModelKey from, ModelKey to) {}
 
-  private final Map<Key, String> before = new HashMap<>();
-  private final Set<Key> conflicts = new HashSet<>();
+  private final Map<ModelKey, String> before = new HashMap<>();
+  private final Set<ModelKey> conflicts = new HashSet<>();
   private final List<Move> moves = new ArrayList<>();
 
   UndoModel(List<Unit> units, boolean repeats) {
-    Set<Key> named = new HashSet<>();
+    Set<ModelKey> named = new HashSet<>();
     for (Unit unit : units) {
       unit.writes.stream()
           .filter(write -> unit.selects(write) && !write.command.equals("FLUSHDB"))
           .forEach(write -> named.addAll(write.keys));
     }
     for (Unit unit : units) {
-      Set<Key> earlier = Set.copyOf(before.keySet());
+      Set<ModelKey> earlier = Set.copyOf(before.keySet());
       for (Write write : unit.writes.stream().filter(unit::selects).toList()) {
-        for (Key key : write.keys) {
+        for (ModelKey key : write.keys) {
           String value = unit.before.getOrDefault(key, ABSENT);
           if (!write.command.equals("FLUSHDB")
               || (!value.equals(ABSENT) && (matches(key) || named.contains(key)))) {
@@ -68,13 +68,13 @@ final class UndoModel {
     }
   }
 
-  private static boolean matches(Key key) {
+  private static boolean matches(ModelKey key) {
     return key.name.startsWith("user:");
   }
 
   /** Checks the keys after an undo without {@code --overwrite}. */
-  void check(Map<Key, String> atStart, Map<Key, String> now) {
-    Set<Key> tied = new HashSet<>(conflicts);
+  void check(Map<ModelKey, String> atStart, Map<ModelKey, String> now) {
+    Set<ModelKey> tied = new HashSet<>(conflicts);
     for (int i = 0; i < moves.size(); i++) {
       moves.stream().filter(move -> tied.contains(move.from)).forEach(move -> tied.add(move.to));
     }
@@ -96,12 +96,12 @@ final class UndoModel {
     assertThat(now).as("the seed has something to undo").isNotEqualTo(atStart);
   }
 
-  private boolean isPutBack(Key key, Map<Key, String> now) {
+  private boolean isPutBack(ModelKey key, Map<ModelKey, String> now) {
     return now.getOrDefault(key, ABSENT).equals(before.get(key));
   }
 
   /** Checks the keys after {@code --overwrite}. */
-  void checkOverwritten(Map<Key, String> atStart, Map<Key, String> now) {
+  void checkOverwritten(Map<ModelKey, String> atStart, Map<ModelKey, String> now) {
     atStart.forEach((key, value) -> {
       if (ABSENT.equals(before.get(key)) && conflicts.contains(key)) {
         // It stays if it was deleted and created again, because it then has nothing of the job.

@@ -11,7 +11,7 @@ import dev.millrace.tools.CommandLineRun;
 import dev.millrace.tools.EveryType;
 import dev.millrace.tools.RedisCluster;
 import dev.millrace.tools.Waits;
-import dev.millrace.tools.undo.UndoModel.Key;
+import dev.millrace.tools.undo.UndoModel.ModelKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -107,7 +107,7 @@ class UndoModelTest {
     source.awaitTimes();
     boolean repeats = seed % 4 < 2;
     UndoModel model = new UndoModel(clients.units, repeats);
-    Map<Key, String> atStart = clients.values();
+    Map<ModelKey, String> atStart = clients.values();
     List<Object> options = new ArrayList<>(repeats ? List.of("--repeated") : List.of());
     options.add("--command=" + String.join(",", UndoModel.JOB_COMMANDS));
 
@@ -116,7 +116,7 @@ class UndoModelTest {
 
     options.add("--apply");
     undoBesideAWriter(seed, entry, options);
-    Map<Key, String> undone = clients.values();
+    Map<ModelKey, String> undone = clients.values();
     model.check(atStart, undone);
 
     assertThat(outputOf(undo(options, EveryType.address(entry)), 3))
@@ -133,7 +133,7 @@ class UndoModelTest {
     CompletableFuture<int[]> acknowledged =
         CompletableFuture.supplyAsync(
             () -> increment(seed, entry, isDone), task -> Thread.ofPlatform().start(task));
-    try (Interception proxy = new Interception(entry.port(), 2, Interception.CUT)) {
+    try (TransactionGate proxy = new TransactionGate(entry.port(), 2, TransactionGate.CUT)) {
       assertThat(outputOf(undo(options, proxy.address()), 1)).contains("the same command finishes");
       outputOf(undo(options, EveryType.address(entry)), 3);
     } finally {
@@ -143,7 +143,10 @@ class UndoModelTest {
     entry.client().text("SELECT", 0);
     for (int i = 0; i < COUNTERS; i++) {
       String key = "user:{b}:counter" + i;
-      assertThat(entry.client().text(counts[i] == 0 ? "HEXISTS" : "HGET", key, counts[i] == 0 ? "job" : "n"))
+      assertThat(
+              entry
+                  .client()
+                  .text(counts[i] == 0 ? "HEXISTS" : "HGET", key, counts[i] == 0 ? "job" : "n"))
           .as(key)
           .isEqualTo("" + counts[i]);
     }

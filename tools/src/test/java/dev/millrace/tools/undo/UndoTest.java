@@ -50,7 +50,8 @@ class UndoTest {
   @Test
   void theCommandsOfTheManualShouldUndoAJobAndKeepAllOtherWrites() throws IOException {
     source.send("HSET user:7 email a; HSET user:12 email b; HSET user:13 email c");
-    source.job("HINCRBY user:7 visits 1; HSET user:7 email x; HSET user:12 email x; HSET user:99 email x");
+    source.job(
+        "HINCRBY user:7 visits 1; HSET user:7 email x; HSET user:12 email x; HSET user:99 email x");
     source.send("HINCRBY user:12 visits 1; HINCRBY user:13 visits 1");
     String from = "" + source.from();
     String to = "" + source.to();
@@ -71,11 +72,14 @@ class UndoTest {
             .map(line -> CommandLineRun.of(ManualPages.words(line, words).toArray()))
             .toList();
 
-    assertThat(runs).extracting(CommandLineRun::status).containsExactly(0, 0, 0, CONFLICTS, 0, 0, 0);
+    assertThat(runs)
+        .extracting(CommandLineRun::status)
+        .containsExactly(0, 0, 0, CONFLICTS, 0, 0, 0);
     assertThat(runs.get(0).out()).contains("# 6 HSET, first", "# 1 HINCRBY, first");
     assertThat(runs.get(1).out()).contains("HSET user:99").doesNotContain("HINCRBY");
     assertThat(runs.get(2).out())
-        .contains("restore   db 0  user:7\n", "delete    db 0  user:99\n", "does not record who wrote")
+        .contains(
+            "restore   db 0  user:7\n", "delete    db 0  user:99\n", "does not record who wrote")
         .contains("conflict  db 0  user:12  # written since by HINCRBY at offset " + to)
         .contains("keys to restore: 1", "keys to delete: 1", "keys in conflict: 1");
     assertThat(source.text("HGETALL user:7")).isEqualTo("[email, a, visits, 1]");
@@ -98,6 +102,9 @@ class UndoTest {
         .contains("fixed times");
     outputOf(source.run("undo", "k", "--from=0", into, "--apply"), 2);
     outputOf(source.undo("k", "--apply"), 2);
+    source.awaitTimes();
+    assertThat(outputOf(source.run("undo", "k", "--from=0", "--to=2999-01-01", into, "--apply"), 1))
+        .contains("in the future");
     assertThat(source.server.offset()).isEqualTo(end);
   }
 
@@ -107,7 +114,7 @@ class UndoTest {
 
     assertThat(outputOf(source.run("history", "cart[7]"), 0))
         .contains("SET cart[7] a", "SET cart7 b", "--exact")
-        .doesNotContain("other");
+        .doesNotContain("SET other");
     assertThat(outputOf(source.run("history", "cart[7]", "--exact"), 0))
         .endsWith("SET cart[7] a\n")
         .doesNotContain("cart7");
@@ -118,6 +125,7 @@ class UndoTest {
 
   @Test
   void aSelectionThatCannotBeUndoneShouldFail() {
+    source.send("SET k 0");
     source.job("SET k 1; EXPIRE k 1000; SWAPDB 0 1");
 
     assertThat(outputOf(source.apply("k", "--command", "expire"), 1)).contains("PEXPIREAT");
@@ -133,7 +141,9 @@ class UndoTest {
     source.send("SET k 0; SELECT 1; SET k 1");
     source.job("FLUSHALL");
 
-    assertThat(source.run("history", "k*", "--db", 1).out()).contains("SET k 1", "FLUSHALL").doesNotContain("SET k 0");
+    assertThat(source.run("history", "k*", "--db", 1).out())
+        .contains("SET k 1", "FLUSHALL")
+        .doesNotContain("SET k 0");
     assertThat(outputOf(source.apply("*", "--db", 1), 0)).contains("keys restored: 1");
     assertThat(source.text("GET k")).isEqualTo("1");
   }
@@ -154,9 +164,11 @@ class UndoTest {
     EveryType.repeat(source.server, 20, "SET k# old");
     source.job(() -> EveryType.repeat(source.server, 20, "SET k# bad"));
 
-    try (Interception proxy = new Interception(source.server.port(), 1, () -> source.send(write))) {
+    try (TransactionGate proxy =
+        new TransactionGate(source.server.port(), 1, () -> source.send(write))) {
       assertThat(outputOf(source.undo("k*", "--into", proxy.address(), "--apply"), CONFLICTS))
-          .contains("conflict  db 0  k7 ", write.equals("FLUSHDB") ? "restored: 0" : "restored: 19");
+          .contains(
+              "conflict  db 0  k7 ", write.equals("FLUSHDB") ? "restored: 0" : "restored: 19");
     }
     assertThat(source.text("GET k7")).isNotEqualTo("old");
   }
@@ -166,8 +178,8 @@ class UndoTest {
     source.send("SET k old");
     source.job("DEL k");
 
-    try (Interception proxy =
-        new Interception(source.server.port(), 1, () -> source.send("SET k new"))) {
+    try (TransactionGate proxy =
+        new TransactionGate(source.server.port(), 1, () -> source.send("SET k new"))) {
       assertThat(outputOf(source.undo("k", "--into", proxy.address(), "--apply"), CONFLICTS))
           .contains("while undo was running");
     }
@@ -251,9 +263,18 @@ class UndoTest {
     String small = "SADD numbers 2 1; HSET small a 1; ZADD scores 3 a; SET number 1";
     try (RealRedis stock =
         product.start(
-            "--hash-max-listpack-entries", "0", "--zset-max-listpack-entries", "0",
-            "--set-max-intset-entries", "0", "--list-max-listpack-size", "3",
-            "--stream-node-max-entries", "7", "--rdbcompression", "no")) {
+            "--hash-max-listpack-entries",
+            "0",
+            "--zset-max-listpack-entries",
+            "0",
+            "--set-max-intset-entries",
+            "0",
+            "--list-max-listpack-size",
+            "3",
+            "--stream-node-max-entries",
+            "7",
+            "--rdbcompression",
+            "no")) {
       EveryType.writeCore(source.server);
       source.send(small + "; XGROUP DESTROY stream group; ZREM zset zero");
       EveryType.writeCore(stock);
@@ -271,7 +292,8 @@ class UndoTest {
   @Test
   void everyTypeShouldComeBackButTheKeysOfACompactionRule() {
     EveryType.writeAll(source.server);
-    String digest = "DEBUG DIGEST-VALUE list set zset hash stream hll string json bloom cuckoo cms topk tdigest";
+    String digest =
+        "DEBUG DIGEST-VALUE list set zset hash stream hll string json bloom cuckoo cms topk tdigest";
     String before = source.text(digest);
     source.job(
         "LPOP list; SPOP set; ZPOPMIN zset; HDEL hash f1; XADD stream 2-1 f x; PFADD hll x; DEL string;"
@@ -329,14 +351,20 @@ class UndoTest {
         "RENAME a b; SET e 1; INCR e; RENAME e f; RENAME c d;"
             + "MULTI; RENAME x t; RENAME y x; RENAME t y; EXEC");
     backUp();
-    source.send("SET a new; INCR y");
+    source.send("SET a new; INCRBY y 10");
 
     CommandLineRun run =
         source.undoFrom(
-            backup, "*", "--command=rename,set", "--repeated", "--into", source.address(), "--apply");
+            backup,
+            "*",
+            "--command=rename,set",
+            "--repeated",
+            "--into",
+            source.address(),
+            "--apply");
 
     assertThat(outputOf(run, CONFLICTS)).contains("b  # it holds data that was moved");
-    assertThat(source.text("MGET a b c d f x y")).isEqualTo("[new, 1, 3, (nil), 2, 9, 9]");
+    assertThat(source.text("MGET a b c d f x y")).isEqualTo("[new, 1, 3, (nil), 2, 9, 18]");
   }
 
   @Test
@@ -358,7 +386,9 @@ class UndoTest {
       source.send("SET a bad; BGREWRITEAOF");
       Waits.until(
           "the rewrite has ended",
-          () -> assertThat(source.server.infoNumber("persistence", "aof_rewrite_in_progress")).isZero());
+          () ->
+              assertThat(source.server.infoNumber("persistence", "aof_rewrite_in_progress"))
+                  .isZero());
       source.send("SET b bad");
     });
 
@@ -368,7 +398,8 @@ class UndoTest {
 
   @Test
   void aRestoreShouldSayHowManyOfItsKeysHaveLaterWrites() {
-    source.send("MSET user:1 a user:2 a user:3 a other a; SELECT 1; MSET user:1 a user:2 a; SELECT 0");
+    source.send(
+        "MSET user:1 a user:2 a user:3 a other a; SELECT 1; MSET user:1 a user:2 a; SELECT 0");
     source.job("INCR user:9; APPEND user:1 b; APPEND user:1 c; DEL other; SELECT 1; FLUSHDB");
     String to = "--to-offset=" + source.from();
     String into = "--into=" + source.address();

@@ -93,7 +93,11 @@ public final class PastDataset implements AutoCloseable {
    * @return how many commands depended on the clock, and had no time in {@code times}
    */
   public long load(
-      @Nullable Path base, Predicate<RdbEntry> wanted, ReplayTimes times, Runnable beforeCommand, Commands stream)
+      @Nullable Path base,
+      Predicate<RdbEntry> wanted,
+      ReplayTimes times,
+      Runnable beforeCommand,
+      Commands stream)
       throws IOException {
     long[] undated = {0};
     LoadProgress progress =

@@ -70,7 +70,8 @@ public final class KeySelection {
     /** Rules out most other keys without an allocation. */
     private final BitSet hashes = new BitSet();
 
-    private final int hashMask = 16 * Integer.highestOneBit(Math.clamp(names.size(), 1 << 12, 1 << 24)) - 1;
+    private final int hashMask =
+        16 * Integer.highestOneBit(Math.clamp(names.size(), 1 << 12, 1 << 24)) - 1;
     final boolean isAll = isAll();
 
     public Filter() {

@@ -1,9 +1,5 @@
 package dev.millrace.engine.offline;
 
-import java.io.UncheckedIOException;
-import java.util.function.Supplier;
-import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import dev.millrace.aof.read.ReplayTarget;
 import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.command.CopyMarks;
@@ -24,6 +20,7 @@ import dev.millrace.engine.value.ModuleType;
 import dev.millrace.engine.value.ModuleTypes;
 import dev.millrace.engine.value.stream.StreamType;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -33,7 +30,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Rebuilds selected keys as of an earlier point in time, by replaying a {@link PastStream} without
@@ -93,6 +93,11 @@ public final class PastKeys implements AutoCloseable {
     /** Whether the value is a Redis hash. */
     public boolean isHash() {
       return Entry.type(entry) == Entry.HASH;
+    }
+
+    /** Whether its name matches. */
+    public boolean isIn(KeySelection.Filter filter) {
+      return filter.matches(Entry.keyAddress(entry), Entry.keyLength(entry));
     }
 
     /** The key's hash slot. */
@@ -374,7 +379,8 @@ public final class PastKeys implements AutoCloseable {
             });
   }
 
-  private void loadNeeded(PastStream stream, ReplayTimes times, KeySelection.Filter wanted, Observer observer)
+  private void loadNeeded(
+      PastStream stream, ReplayTimes times, KeySelection.Filter wanted, Observer observer)
       throws IOException {
     // The filter runs ahead of the replay. It drops MULTI, so each command runs before the next.
     Queue<Long> kept = new ArrayDeque<>();
@@ -393,7 +399,8 @@ public final class PastKeys implements AutoCloseable {
             },
             target -> {
               ReplayTarget slices =
-                  new DatedSlices(times, (start, bytes) -> needed.filter(start, bytes, kept::add, target));
+                  new DatedSlices(
+                      times, (start, bytes) -> needed.filter(start, bytes, kept::add, target));
               for (int part = 0; part < stream.parts(); part++) {
                 stream.read(part, slices);
               }

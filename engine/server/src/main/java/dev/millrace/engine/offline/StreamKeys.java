@@ -1,22 +1,20 @@
 package dev.millrace.engine.offline;
 
-import java.util.Locale;
-import java.util.function.ObjIntConsumer;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.KeyFinder;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.following.stream.StreamDecoder;
 import dev.millrace.engine.keyspace.EvictionPolicy;
-import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.pipeline.AbsentFeatures;
 import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.recovery.PastDataset;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
-import java.util.Arrays;
+import java.util.Locale;
 import java.util.function.IntConsumer;
+import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
 
 /**

@@ -8,7 +8,6 @@ import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.protocol.Request;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
-import java.util.Locale;
 import java.util.Set;
 import java.util.function.ObjIntConsumer;
 

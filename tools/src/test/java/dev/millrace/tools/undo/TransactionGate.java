@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** A proxy that lets a test act between undo's comparison of a batch and its transaction. */
-final class Interception implements AutoCloseable {
+final class TransactionGate implements AutoCloseable {
   private static final InetAddress LOOPBACK = InetAddress.ofLiteral("127.0.0.1");
 
   /** Closes the connection if it throws. */
@@ -27,7 +27,7 @@ final class Interception implements AutoCloseable {
   private final Action action;
 
   /** Runs the action before the transaction with this number, counted from 1. */
-  Interception(int serverPort, int transaction, Action action) throws IOException {
+  TransactionGate(int serverPort, int transaction, Action action) throws IOException {
     this.transactionsLeft = new AtomicInteger(transaction);
     this.action = action;
     Thread.ofPlatform().daemon().start(() -> acceptAll(serverPort));
@@ -35,10 +35,6 @@ final class Interception implements AutoCloseable {
 
   String address() {
     return "127.0.0.1:" + listener.getLocalPort();
-  }
-
-  boolean hasActed() {
-    return transactionsLeft.get() <= 0;
   }
 
   private void acceptAll(int serverPort) {
