@@ -111,7 +111,8 @@ final class JobReplay {
           keys.forEach(
               database,
               key -> {
-                if (!key.isCopyMark() && (key.isIn(chosen) || job.keys.find(database, key.name()) != null)) {
+                if (!key.isCopyMark()
+                    && (key.isIn(chosen) || job.keys.find(database, key.name()) != null)) {
                   reader.accept(key);
                 }
               });

@@ -20,7 +20,8 @@ final class Source implements AutoCloseable {
   private long to;
 
   Source(String... more) {
-    String options = "--redis-version 8.8 --appendonly yes --aof-segment-size 64kb --repl-diskless-sync-delay 0";
+    String options =
+        "--redis-version 8.8 --appendonly yes --aof-segment-size 64kb --repl-diskless-sync-delay 0";
     server =
         InProcessServer.start(
             Stream.concat(Stream.of(options.split(" ")), Stream.of(more)).toArray(String[]::new));
