@@ -45,13 +45,16 @@ public final class Downloads implements Closeable {
     RESUMABLE
   }
 
-  private Mode mode;
+  private final Mode mode;
   private final Path root;
   private final Progress progress;
   private final Thread atExit = Thread.ofPlatform().unstarted(this::clearAtExit);
 
   /** The names of the verified parts in each local file. */
   private final Map<Path, Set<String>> fetched = new HashMap<>();
+
+  /** The files that a later download does not replace; null for all. */
+  private @Nullable Set<Path> kept;
 
   private volatile @Nullable Path directory;
 
@@ -63,6 +66,7 @@ public final class Downloads implements Closeable {
    */
   public Downloads(Mode mode, Path root, Consumer<String> report) {
     this.mode = mode;
+    this.kept = mode == Mode.LATEST ? Set.of() : null;
     this.root = root;
     this.progress = new Progress(report);
   }
@@ -179,19 +183,20 @@ public final class Downloads implements Closeable {
       }
     }
     Path path = parent.resolve(name);
-    if (mode == Mode.LATEST && !fetched.containsKey(path)) {
+    if (kept != null && !fetched.containsKey(path)) {
       for (Path earlier : fetched.keySet()) {
-        Files.deleteIfExists(earlier);
+        if (!kept.contains(earlier)) {
+          Files.deleteIfExists(earlier);
+        }
       }
-      fetched.clear();
+      fetched.keySet().retainAll(kept);
     }
     return path;
   }
 
-  /** Deletes the downloaded files, and goes on as {@link Mode#LATEST}. */
-  public void keepOnlyLatest() throws IOException {
-    clear();
-    mode = Mode.LATEST;
+  /** Keeps the files so far, but each further one only until the next is fetched. */
+  public void keepOnlyLatest() {
+    kept = Set.copyOf(fetched.keySet());
   }
 
   /** Deletes the downloaded files. */

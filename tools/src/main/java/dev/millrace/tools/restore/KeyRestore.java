@@ -48,14 +48,15 @@ record KeyRestore(
       }
       matches.requireUnambiguous();
 
-      if (send(points, keys, sender) == 0) {
+      long restored = send(points, keys, sender);
+      if (restored == 0) {
         throw new IOException(RestoredKeys.ALL_EXPIRED);
       }
       if (sender != null) {
         sender.evictions().forEach(each -> out.report(each.warning()));
       }
       if (!choice.renames()) {
-        laterWrites.report(keys, this::isRestored, out);
+        laterWrites.report(keys, restored, this::isRestored, out);
       }
       if (!choice.wantsOnlyKeys() && keys.hasFunctionLibraries() && server != null) {
         throw new IOException(

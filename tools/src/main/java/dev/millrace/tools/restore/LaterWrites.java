@@ -77,7 +77,12 @@ final class LaterWrites {
    * deletes it from {@code keys}.
    */
   void report(
-      OwnedKeys keys, BiPredicate<RestorePoint, PastKeys.PastKey> isRestored, RestoreOutput out) {
+      OwnedKeys keys,
+      long restored,
+      BiPredicate<RestorePoint, PastKeys.PastKey> isRestored,
+      RestoreOutput out) {
+    // The keys are restored by now, and the search may take long.
+    out.writer().flush();
     long bytes =
         parts.stream().mapToLong(part -> Math.max(0, part.range.to() - part.range.from())).sum();
     try (Work work = Work.begin("looking for later writes", bytes);
@@ -85,14 +90,12 @@ final class LaterWrites {
       // The rest of a backup may be far larger than the work directory.
       downloads.keepOnlyLatest();
       for (Part part : parts) {
-        part.range.gaps().forEach(gap -> unread = Branch.describe(gap));
-        for (StreamRange run : part.range.runs()) {
-          run.readChanges(table.commands(), counter(part, keys, isRestored), work::advance);
-        }
+        search(part.range, restored, table, counter(part, keys, isRestored), work);
       }
     } catch (IOException | UncheckedIOException e) {
       unread = FileErrors.of(e);
     }
+    unread = count == restored ? null : unread;
     if (count > 0 || unread != null) {
       out.note(
           (unread == null ? "" : "at least ")
@@ -101,6 +104,20 @@ final class LaterWrites {
               + " take back only some commands and keep all other writes, use `millrace undo`"
               + (unread == null ? "" : ". A part of the source was not searched: " + unread));
     }
+  }
+
+  /** Reads no further segment once all keys are counted. */
+  private void search(
+      StreamRange range, long restored, StreamKeys table, StreamChanges.Visitor counter, Work work)
+      throws IOException {
+    range.gaps().forEach(gap -> unread = Branch.describe(gap));
+    for (Branch.Segment segment : range.segments()) {
+      if (count < restored) {
+        new StreamRange(range.branch(), segment.start(), segment.end())
+            .readChanges(table.commands(), counter, work::advance);
+      }
+    }
+    range.requireComplete();
   }
 
   private StreamChanges.Visitor counter(

@@ -2,6 +2,7 @@ package dev.millrace.tools.undo;
 
 import dev.millrace.engine.offline.PayloadComparison;
 import java.io.IOException;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,8 +18,21 @@ record Sighting(long lastMillis, boolean equalsBefore, boolean equalsAfter) {
 
   /** Compares a live value. */
   static Sighting of(ChangedKey key, KeyValue live, PayloadComparison values) throws IOException {
+    boolean equalsAfter = areEqual(live, key.after, values);
+    // The usual case needs no second comparison of contents. If the job has changed only the
+    // encoding of such a key, that gets the same value again.
+    boolean isUsual = equalsAfter && key.conflict() == null;
     return new Sighting(
-        live.lastMillis(), areEqual(live, key.before, values), areEqual(live, key.after, values));
+        live.lastMillis(),
+        isUsual ? isIdentical(key.before, key.after) : areEqual(live, key.before, values),
+        equalsAfter);
+  }
+
+  private static boolean isIdentical(@Nullable KeyValue one, @Nullable KeyValue other) {
+    return one != null
+        && other != null
+        && one.expireAtMillis() == other.expireAtMillis()
+        && Arrays.equals(one.payload(), other.payload());
   }
 
   private static boolean areEqual(KeyValue live, @Nullable KeyValue past, PayloadComparison values)

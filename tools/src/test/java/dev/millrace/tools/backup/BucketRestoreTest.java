@@ -153,6 +153,8 @@ class BucketRestoreTest {
             BUCKET,
             "--key",
             "k1",
+            "--as",
+            "k1:old",
             "--to",
             "@" + wanted,
             "--dry-run",
@@ -167,6 +169,26 @@ class BucketRestoreTest {
         .endsWith("-2.0.zst");
     assertThat(read)
         .noneMatch(name -> name.contains("/stream-") && name.contains("-" + master.offset() + "-"));
+    assertThat(work).isEmptyDirectory();
+
+    // Only a restore under the same name can discard later writes, and reads on to count them.
+    read.clear();
+    run =
+        run(
+            bucket,
+            "restore",
+            BUCKET,
+            "--key=k1",
+            "--to=@" + wanted,
+            "--dry-run",
+            "--work-dir",
+            work);
+    assertThat(run.out()).as(run.err()).contains("note: 1 of the chosen keys have later writes");
+    assertThat(read).filteredOn(name -> name.contains("/base-")).hasSize(1);
+    assertThat(work).isEmptyDirectory();
+
+    run = run(bucket, "undo", BUCKET, "k3", "--from=@" + (wanted + 3), "--work-dir", work);
+    assertThat(run.out()).as(run.err()).contains("restore   db 0  k3");
     assertThat(work).isEmptyDirectory();
   }
 

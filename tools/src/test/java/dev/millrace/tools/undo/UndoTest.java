@@ -415,7 +415,7 @@ class UndoTest {
 
   @Test
   void corruptDataAfterTheJobShouldStopAnUndoButNotARestore() throws IOException {
-    source.send("SET k old");
+    source.send("MSET k old quiet old");
     source.job("SET k bad");
     for (int i = 0; i < 200; i++) {
       source.send("SET filler " + "v".repeat(1000));

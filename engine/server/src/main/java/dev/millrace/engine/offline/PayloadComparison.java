@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: one thread.
  */
 public final class PayloadComparison implements AutoCloseable {
+  /** The RDB version and the checksum. */
+  private static final int FOOTER_BYTES = 10;
+
   private final PastDataset scratch =
       new PastDataset(new Config(), Plugins.load(), EvictionPolicy.NOEVICTION);
   private final Dataset dataset = scratch.dataset();
@@ -46,7 +49,7 @@ public final class PayloadComparison implements AutoCloseable {
 
   /** A value that Millrace cannot load equals only the same bytes. */
   public boolean areEqual(byte[] one, byte[] other) throws IOException {
-    if (Arrays.equals(one, other)) {
+    if (Arrays.equals(one, 0, valueEnd(one), other, 0, valueEnd(other))) {
       return true;
     }
     Content first = contentOf(one);
@@ -55,6 +58,10 @@ public final class PayloadComparison implements AutoCloseable {
         && second != null
         && first.isString == second.isString
         && Arrays.equals(first.bytes, second.bytes);
+  }
+
+  private static int valueEnd(byte[] payload) {
+    return Math.max(0, payload.length - FOOTER_BYTES);
   }
 
   private @Nullable Content contentOf(byte[] bytes) throws IOException {
