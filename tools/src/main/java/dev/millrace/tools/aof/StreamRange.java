@@ -124,6 +124,9 @@ public record StreamRange(Branch branch, long from, long to) {
 
   private void read(SegmentDecoder decoder, LongConsumer progress) throws IOException {
     for (Branch.Segment segment : segments()) {
+      if (decoder.isDone()) {
+        return;
+      }
       try (LiveFiles files = new LiveFiles()) {
         if (!files.tryHold(branch, segment)) {
           throw new OvertakenException(segment);

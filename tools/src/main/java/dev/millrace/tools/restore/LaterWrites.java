@@ -90,7 +90,11 @@ final class LaterWrites {
       // The rest of a backup may be far larger than the work directory.
       downloads.keepOnlyLatest();
       for (Part part : parts) {
-        search(part.range, restored, table, counter(part, keys, isRestored), work);
+        part.range.gaps().forEach(gap -> unread = Branch.describe(gap));
+        for (StreamRange run : part.range.runs()) {
+          run.readChanges(
+              table.commands(), counter(part, keys, restored, isRestored), work::advance);
+        }
       }
     } catch (IOException | UncheckedIOException e) {
       unread = FileErrors.of(e);
@@ -106,32 +110,29 @@ final class LaterWrites {
     }
   }
 
-  /** Reads no further segment once all keys are counted. */
-  private void search(
-      StreamRange range, long restored, StreamKeys table, StreamChanges.Visitor counter, Work work)
-      throws IOException {
-    range.gaps().forEach(gap -> unread = Branch.describe(gap));
-    for (Branch.Segment segment : range.segments()) {
-      if (count < restored) {
-        new StreamRange(range.branch(), segment.start(), segment.end())
-            .readChanges(table.commands(), counter, work::advance);
-      }
-    }
-    range.requireComplete();
-  }
-
   private StreamChanges.Visitor counter(
-      Part part, OwnedKeys keys, BiPredicate<RestorePoint, PastKeys.PastKey> isRestored) {
+      Part part,
+      OwnedKeys keys,
+      long restored,
+      BiPredicate<RestorePoint, PastKeys.PastKey> isRestored) {
     OwnedKeys.Removal counting = (point, key) -> count += isRestored.test(point, key) ? 1 : 0;
     StreamChanges.KeyVisitor remove =
         (database, address, length) -> keys.remove(database, address, length, counting);
-    return change -> {
-      if (change.offset() < part.range.from()) {
-        return;
+    return new StreamChanges.Visitor() {
+      @Override
+      public void visit(StreamChanges.Change change) throws IOException {
+        if (change.offset() < part.range.from()) {
+          return;
+        }
+        change.forEachKey(remove);
+        if (change.namesNoKeys() && part.shard >= 0) {
+          keys.removeAll(part.shard, change, counting);
+        }
       }
-      change.forEachKey(remove);
-      if (change.namesNoKeys() && part.shard >= 0) {
-        keys.removeAll(part.shard, change, counting);
+
+      @Override
+      public boolean isDone() {
+        return count == restored;
       }
     };
   }

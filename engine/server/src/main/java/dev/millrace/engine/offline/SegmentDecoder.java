@@ -10,4 +10,9 @@ public interface SegmentDecoder {
 
   /** Decodes the complete commands in off-heap memory that begins at {@link #offset}. */
   void decodeInPlace(MemorySegment bytes) throws IOException;
+
+  /** Whether it needs no further segment. */
+  default boolean isDone() {
+    return false;
+  }
 }

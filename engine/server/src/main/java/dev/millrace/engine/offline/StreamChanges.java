@@ -33,6 +33,11 @@ public final class StreamChanges implements SegmentDecoder, AutoCloseable {
 
     /** Called after the last command of each unit. */
     default void unitEnds(long offset) {}
+
+    /** Whether it needs no further segment. */
+    default boolean isDone() {
+      return false;
+    }
   }
 
   /** Receives the keys of a command. */
@@ -189,6 +194,11 @@ public final class StreamChanges implements SegmentDecoder, AutoCloseable {
   @Override
   public void decodeInPlace(MemorySegment bytes) throws IOException {
     long _ = decoder.decodeInPlace(bytes, this::command);
+  }
+
+  @Override
+  public boolean isDone() {
+    return visitor.isDone();
   }
 
   private void command(Request request) throws IOException {
