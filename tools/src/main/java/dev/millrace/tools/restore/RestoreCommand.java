@@ -6,6 +6,7 @@ import dev.millrace.tools.aof.DirectoryLocation;
 import dev.millrace.tools.aof.LiveFiles;
 import dev.millrace.tools.aof.Location;
 import dev.millrace.tools.aof.LocationOptions;
+import dev.millrace.tools.aof.RestorePoint;
 import dev.millrace.tools.aof.RestoreTime;
 import dev.millrace.tools.bucket.Downloads;
 import dev.millrace.tools.resp.Address;
@@ -15,6 +16,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
@@ -162,7 +164,8 @@ public final class RestoreCommand implements Callable<Integer> {
       if (ifExists && !location.exists() && location.shards().isEmpty()) {
         out.report(where + " holds no backup yet; nothing was restored.");
       } else if (made == null) {
-        keyRestore().run(points.pointsIn(location, line));
+        List<RestorePoint> chosen = points.pointsIn(location, line);
+        keyRestore().run(chosen, new LaterWrites(location, chosen, downloads));
       } else if (forRedis) {
         new RedisRestore(dryRun, out).run(location, points.pointsIn(location, line), made);
       } else if (master == null) {
