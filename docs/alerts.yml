@@ -1,4 +1,5 @@
 # Prometheus alerting rules for Millrace. Add this file to rule_files, and name the scrape job "millrace".
+# A server's status page shows the same conditions, with the thresholds of this file as it is shipped.
 groups:
   - name: millrace-availability
     rules:
@@ -100,19 +101,22 @@ groups:
         annotations:
           summary: 'The replica {{ $labels.instance }} has stopped at a command that it cannot execute. See repl_stuck_reason in INFO.'
       - alert: MillraceReplicaLagging
-        expr: redis_master_repl_offset - on (job, instance) group_right redis_connected_slave_offset_bytes{slave_state="online"} > 256e6
+        expr: redis_master_repl_offset - on (job, instance) group_right redis_connected_slave_offset_bytes{slave_state="online"} > 256e6 unless on (job, instance, slave_ip, slave_port) millrace_replica_returning == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: 'The replica {{ $labels.slave_ip }}:{{ $labels.slave_port }} is over 256 MB behind {{ $labels.instance }}.'
       - alert: MillraceReplicaStale
-        expr: millrace_replica_lag_seconds > 60 unless on (job, instance, slave_ip, slave_port) redis_connected_slave_offset_bytes{slave_state!="online"}
+        expr: millrace_replica_stale == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'The replica {{ $labels.slave_ip }}:{{ $labels.slave_port }} lacks over a minute of the writes on {{ $labels.instance }}.'
+          summary: 'The replica {{ $labels.slave_ip }}:{{ $labels.slave_port }} lags behind {{ $labels.instance }} by more than its replica-max-staleness.'
       - alert: MillraceReplicaDataStale
-        expr: millrace_master_data_age_seconds and on (job, instance) millrace_master_data_stale == 1 unless on (job, instance) millrace_repl_skip_state{state="loading"}
+        expr: >-
+          millrace_master_data_age_seconds and on (job, instance) millrace_master_data_stale == 1
+          unless on (job, instance) millrace_repl_skip_state{state="loading"}
+          unless on (job, instance) (millrace_repl_skip_state{state="fetching"} and on (job, instance) millrace_master_catch_up_seconds >= 0)
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -180,12 +184,23 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The master {{ $labels.master_name }} is down, and no failover has replaced it.'
+      - alert: MillraceSentinelNoCandidate
+        expr: millrace_sentinel_promotable_replicas == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: 'No replica of {{ $labels.master_name }} could be promoted. The status page of {{ $labels.instance }} says why.'
       - alert: MillraceSentinelNoQuorum
         expr: redis_sentinel_master_ckquorum_status == 0
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} reaches too few Sentinels to fail {{ $labels.master_name }} over.'
+      - alert: MillraceTwoMasters
+        expr: millrace_two_masters > 0
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} sees two masters: a standby was promoted by hand, and the former master is up. Keep clients away from one, and make it a replica of the other (docs/standby.md).'
       - alert: MillraceNoLeader
         expr: max by (job, instance) (millrace_consensus_state{state!~"leading|following"}) unless on (job, instance) redis_loading_dump_file == 1
         for: 1m

@@ -25,7 +25,7 @@ tests:
       - {series: 'millrace_aof_needs_repair{job="millrace",instance="a"}', values: 1+0x15}
       - {series: 'millrace_aof_bad_files{job="millrace",instance="a"}', values: 0+1x15}
       - {series: 'millrace_aof_doubtful_commands{job="millrace",instance="a"}', values: 1+0x15}
-      - {series: 'millrace_replica_lag_seconds{job="millrace",instance="a"}', values: 90+0x15}
+      - {series: 'millrace_replica_stale{job="millrace",instance="a"}', values: 1+0x15}
       - {series: 'millrace_replica_left_seconds{job="millrace",instance="a"}', values: 60+0x15}
       - {series: 'millrace_absent_replica_left_seconds{job="millrace",instance="a"}', values: 60+0x15}
       - {series: 'millrace_absent_replica_resumable{job="millrace",instance="a"}', values: 1+0x15}
@@ -62,7 +62,7 @@ tests:
       - {series: 'millrace_aof_needs_repair{job="millrace",instance="a"}', values: 0+0x15}
       - {series: 'millrace_aof_bad_files{job="millrace",instance="a"}', values: 1+0x15}
       - {series: 'millrace_aof_doubtful_commands{job="millrace",instance="a"}', values: 0+0x15}
-      - {series: 'millrace_replica_lag_seconds{job="millrace",instance="a"}', values: 1+0x15}
+      - {series: 'millrace_replica_stale{job="millrace",instance="a"}', values: 0+0x15}
       - {series: 'millrace_replica_left_seconds{job="millrace",instance="a"}', values: 3600+0x15}
       - {series: 'millrace_absent_replica_left_seconds{job="millrace",instance="a"}', values: 3600+0x15}
       - {series: 'millrace_absent_replica_resumable{job="millrace",instance="a"}', values: 1+0x15}
@@ -211,7 +211,7 @@ tests:
       - {series: 'redis_master_link_up{job="millrace",instance="b"}', values: 0+0x35}
       - {series: 'millrace_master_data_age_seconds{job="millrace",instance="b"}', values: 3600+60x35}
       - {series: 'millrace_master_data_stale{job="millrace",instance="b"}', values: 1+0x35}
-      - {series: 'millrace_replica_lag_seconds{job="millrace",instance="m",slave_ip="b",slave_port="1"}', values: 0+60x35}
+      - {series: 'millrace_replica_stale{job="millrace",instance="m",slave_ip="b",slave_port="1"}', values: 0+0x35}
       - {series: 'redis_connected_slave_offset_bytes{job="millrace",instance="m",slave_ip="b",slave_port="1",slave_state="send_bulk"}', values: 0+0x35}
       - {series: 'millrace_repl_skip_state{job="millrace",instance="c",state="fetching"}', values: 1+0x35}
       - {series: 'millrace_log_covers_replicas{job="millrace",instance="c"}', values: 0+0x35}

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -24,7 +25,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "check",
     description =
-        "Check whether Millrace can replace a running Redis or Valkey, or use its redis.conf or RDB file. Changes nothing, and is safe on a production master.",
+        "Check whether Millrace can replace a running Redis or Valkey, or use its redis.conf or RDB file, and write a millrace.conf. Changes nothing in the source, and is safe on a production master.",
     exitCodeListHeading = "Exit codes:%n",
     exitCodeList = {
       "0:no obstacle",
@@ -73,6 +74,13 @@ public final class CheckCommand implements Callable<Integer> {
               + " a second (default: ${DEFAULT-VALUE}).")
   private long keysMax = 100_000;
 
+  @Option(
+      names = "--write",
+      paramLabel = "FILE",
+      description =
+          "Write a configuration for Millrace to this new file, from the server or the redis.conf.")
+  private @Nullable Path target;
+
   @Option(names = "--json", description = "Print one JSON object, with complete lists.")
   private boolean json;
 
@@ -86,6 +94,9 @@ public final class CheckCommand implements Callable<Integer> {
     if (keysMax < 0 || !measure.isPositive() || !outage.isPositive()) {
       throw new ParameterException(
           spec.commandLine(), "--measure and --outage must be positive, and --keys 0 or more");
+    }
+    if (target != null) {
+      ConfigDraft.requireNew(target);
     }
     boolean isAddress =
         source.matches("[^/]*:\\d+|\\w+://.*|[^/]*:.*@.*") && !Files.exists(Path.of(source));
@@ -103,11 +114,15 @@ public final class CheckCommand implements Callable<Integer> {
         DeploymentCheck check =
             new DeploymentCheck(
                 login, new DeploymentCheck.Options(keysMax, measure, outage), millrace)) {
-      return check.run(address);
+      Report report = check.run(address);
+      if (target != null) {
+        check.draft(report).write(target, report);
+      }
+      return report;
     }
   }
 
-  private static Report checkFile(Path file) throws IOException {
+  private Report checkFile(Path file) throws IOException {
     if (!Files.isRegularFile(file)) {
       throw new IOException(
           "'"
@@ -125,6 +140,10 @@ public final class CheckCommand implements Callable<Integer> {
     if (head.isEmpty()) {
       throw new IOException(file + " is empty");
     } else if (head.matches("(?s)((REDIS|VALKEY)\\d|.*[\\x00-\\x08]).*")) {
+      if (target != null) {
+        throw new IOException(
+            "nothing to write: an RDB file holds no configuration. Give HOST:PORT or a redis.conf");
+      }
       RdbCheck.run(file, report);
     } else if (head.matches("(?s)(\\*\\d|#TS:|file \\S+ seq ).*")
         || Files.size(file) > CONFIG_BYTES_MAX) {
@@ -133,6 +152,9 @@ public final class CheckCommand implements Callable<Integer> {
               + " is neither a configuration file nor an RDB file. If it belongs to an AOF, check its server, or a dump from redis-cli --rdb");
     } else {
       ConfigCheck.ofFile(file, report);
+      if (target != null) {
+        Conversion.ofFile(file, report).write(target, report);
+      }
     }
     return report;
   }

@@ -65,7 +65,7 @@ final class ConfigCheck {
 
   static void ofFile(Path file, Report report) throws IOException {
     String content = WrittenText.read(file);
-    boolean isSentinel = Pattern.compile("(?im)^[ \t]*sentinel\\s").matcher(content).find();
+    boolean isSentinel = isOfSentinel(content);
     Config config = newConfig(isSentinel ? Mode.SENTINEL : Mode.STANDALONE);
     report.describe(isSentinel ? "a Sentinel's configuration file" : "a configuration file");
     for (Problem problem : load(config, content)) {
@@ -109,6 +109,10 @@ final class ConfigCheck {
     report.next(isSentinel ? "sentinel" : "server", file.toString());
   }
 
+  static boolean isOfSentinel(String content) {
+    return Pattern.compile("(?im)^[ \t]*sentinel\\s").matcher(content).find();
+  }
+
   private static void reportPersistence(Config config, Report report) {
     if (!config.persistence.appendonly.isExplicit()) {
       report.add(Section.DIFFERENT, TOPIC, "appendonly is not set, and defaults to yes");
@@ -124,6 +128,10 @@ final class ConfigCheck {
           "leave out appendonly no, which turns off Millrace's main feature: a restart then loses"
               + " unsaved writes and the AOF, so replicas that are behind need a full sync. The"
               + " change stream is off too");
+    }
+    if (RetentionLine.hasLargeBacklog(config)) {
+      report.add(
+          Section.DIFFERENT, TOPIC, "leave out repl-backlog-size: " + RetentionLine.WHY_NO_BACKLOG);
     }
   }
 
@@ -203,10 +211,7 @@ final class ConfigCheck {
       } else if (directive == null) {
         absent.add(name);
         tryValue(name, value, config, report);
-      } else if (!LOCAL.contains(directive.name())
-          && !value.equals(directive.text())
-          && !value.equals(STOCK_DEFAULTS.get(directive.name()))
-          && !(isValkey && value.equals(VALKEY_DEFAULTS.get(directive.name())))) {
+      } else if (!LOCAL.contains(directive.name()) && !isDefault(directive, value, isValkey)) {
         tryValue(name, value, config, report);
       }
     }
@@ -222,7 +227,15 @@ final class ConfigCheck {
         "these are not at their defaults; put yours into millrace.conf",
         changed(config)
             .filter(name -> !WithoutEffect.NAMES.contains(name) && !name.equals("appendonly"))
+            .filter(name -> !name.equals("repl-backlog-size") || !RetentionLine.hasLargeBacklog(config))
             .toList());
+  }
+
+  /** Whether a value of CONFIG GET is what the directive has, or the default of the source. */
+  static boolean isDefault(Directive directive, String value, boolean isValkey) {
+    return value.equals(directive.text())
+        || value.equals(STOCK_DEFAULTS.get(directive.name()))
+        || (isValkey && value.equals(VALKEY_DEFAULTS.get(directive.name())));
   }
 
   private static void tryValue(String name, String value, Config config, Report report) {
@@ -274,11 +287,11 @@ final class ConfigCheck {
         .sorted();
   }
 
-  private static Config newConfig(Mode mode) {
+  static Config newConfig(Mode mode) {
     return new Config(mode, Plugins.load(mode)::declare);
   }
 
-  private static List<Problem> load(Config config, String content) {
+  static List<Problem> load(Config config, String content) {
     try {
       new ConfigLoader(config, Release.PRODUCT).load(content);
       return List.of();

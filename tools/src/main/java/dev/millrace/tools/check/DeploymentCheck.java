@@ -39,6 +39,7 @@ final class DeploymentCheck implements AutoCloseable {
   private final List<Session> sessions = new ArrayList<>();
   private final List<Instance> servers = new ArrayList<>();
   private final List<String> gaps = new ArrayList<>();
+  private final Map<Address, RunningConfig> configs = new HashMap<>();
 
   DeploymentCheck(Login login, Options options, ServerTables millrace) {
     this.login = login;
@@ -66,6 +67,20 @@ final class DeploymentCheck implements AutoCloseable {
         Report.ofCluster(address.toString(), servers.stream().map(Instance::report).toList());
     gaps.forEach(gap -> cluster.add(Section.NOT_CHECKED, "cluster", gap));
     return cluster;
+  }
+
+  /** After {@link #run}, drafts a configuration from that of the first master. */
+  ConfigDraft draft(Report report) throws IOException {
+    Address first = servers.getFirst().session().address();
+    RunningConfig config = configs.get(first);
+    if (config == null) {
+      throw new IOException(
+          "nothing was written: "
+              + first
+              + " does not show CONFIG GET * and ACL LIST, so the file could lack its passwords. Use"
+              + " a user that may run both, or give its redis.conf, or leave out --write");
+    }
+    return config.draft(first.toString(), options.outage, report);
   }
 
   private Instance connect(Address address) throws IOException {
@@ -98,7 +113,12 @@ final class DeploymentCheck implements AutoCloseable {
     List<Long> sizes = new ArrayList<>();
     forEach(server -> sizes.add(server.keyCount()));
     TypeScan.Limit limit = new TypeScan.Limit(options.keysMax, Collections.max(sizes));
-    forEach(server -> new ServerCheck(server, millrace).run(limit));
+    forEach(server -> {
+      RunningConfig config = new ServerCheck(server, millrace).run(limit);
+      if (config != null) {
+        configs.put(server.session().address(), config);
+      }
+    });
 
     // One period serves all masters.
     Map<Address, Sizing.Start> starts = new HashMap<>();

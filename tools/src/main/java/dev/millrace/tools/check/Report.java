@@ -3,7 +3,6 @@ package dev.millrace.tools.check;
 import dev.millrace.engine.protocol.Json;
 import java.io.PrintWriter;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -11,9 +10,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The findings about one source, as one screen of text or as JSON. */
 final class Report {
@@ -64,7 +66,7 @@ final class Report {
   private final Set<Steps> steps = EnumSet.noneOf(Steps.class);
   private final List<Report> nodes = new ArrayList<>();
   private String description = "";
-  private String next = "";
+  private List<String> next = List.of();
   private boolean hasGaps;
 
   Report(String source) {
@@ -162,6 +164,14 @@ final class Report {
     figures.put(name, value);
   }
 
+  /** The largest value of a figure among the servers that have it. */
+  OptionalLong largest(String figure) {
+    return Stream.concat(Stream.of(this), nodes.stream())
+        .filter(each -> each.figures.containsKey(figure))
+        .mapToLong(each -> (Long) Objects.requireNonNull(each.figures.get(figure)))
+        .max();
+  }
+
   /** Names a section of the manual that fits the source. */
   void steps(Steps section) {
     steps.add(section);
@@ -169,10 +179,20 @@ final class Report {
 
   /** Sets the arguments of the {@code millrace} command to run next. */
   void next(String... arguments) {
-    next =
-        Arrays.stream(arguments)
-            .map(word -> word.matches("[-\\w./:]+") ? word : "'" + word.replace("'", "'\\''") + "'")
-            .collect(Collectors.joining(" ", "millrace ", ""));
+    next = List.of(arguments);
+  }
+
+  /** Makes the server that is to be started next use this file. */
+  void useConfig(String file) {
+    if (next.getFirst().equals("server")) {
+      next = Stream.concat(Stream.of("server", file), next.stream().skip(2)).toList();
+    }
+  }
+
+  private String nextCommand() {
+    return next.stream()
+        .map(word -> word.matches("[-\\w./:]+") ? word : "'" + word.replace("'", "'\\''") + "'")
+        .collect(Collectors.joining(" ", "millrace ", ""));
   }
 
   Verdict verdict() {
@@ -197,7 +217,7 @@ final class Report {
       object.put("nodes", nodes.stream().map(Report::summary).toList());
     }
     object.put("steps", steps.stream().map(each -> each.heading).toList());
-    object.put("next", next);
+    object.put("next", nextCommand());
     return Json.of(object);
   }
 
@@ -226,7 +246,7 @@ final class Report {
             .collect(Collectors.joining(" and ", "Steps: ", " in " + Steps.PAGE)));
     out.println(
         (verdict() == Verdict.INCOMPATIBLE ? "Next, once that is resolved: " : "Next: ")
-            + printable(next));
+            + printable(nextCommand()));
   }
 
   private static void printRow(PrintWriter out, String topic, String text) {

@@ -7,7 +7,8 @@ enum Section {
   NOT_REPLICATED("Replication does not carry over"),
   NOT_CHECKED("Not checked"),
   SUPPORTED("Supported"),
-  SIZING("Sizing");
+  SIZING("Sizing"),
+  WRITTEN("Written");
 
   final String heading;
 

@@ -49,7 +49,8 @@ final class ServerCheck {
     this.report = server.report();
   }
 
-  void run(TypeScan.Limit limit) throws IOException, InterruptedException {
+  /** Returns the configuration, or null if the server hides its directives or its users. */
+  @Nullable RunningConfig run(TypeScan.Limit limit) throws IOException, InterruptedException {
     Address address = server.session().address();
     InfoText info = server.info("default");
     if (!info.text("sentinel_masters").isEmpty()) {
@@ -68,10 +69,11 @@ final class ServerCheck {
     checkCommands(info);
     new TypeScan(server, limit).report(millrace, info, checkModules());
     List<String> directives = server.list("directives", "CONFIG", "GET", "*");
+    boolean isValkey = !info.text("valkey_version").isEmpty();
     if (directives != null) {
-      ConfigCheck.ofValues(directives, !info.text("valkey_version").isEmpty(), report);
+      ConfigCheck.ofValues(directives, isValkey, report);
     }
-    checkUsers(info);
+    List<String> users = checkUsers(info);
     long scripts = Instance.number(info, "number_of_cached_scripts");
     if (scripts < 0) {
       report.add(Section.NOT_CHECKED, "scripts", "INFO does not count the cached scripts");
@@ -82,6 +84,9 @@ final class ServerCheck {
           scripts + " cached: EVALSHA gets NOSCRIPT until clients load them again");
     }
     chooseNext(address, info);
+    return directives == null || directives.isEmpty() || users == null
+        ? null
+        : new RunningConfig(directives, isValkey, users);
   }
 
   private void describe(InfoText info) {
@@ -174,9 +179,10 @@ final class ServerCheck {
     return names;
   }
 
-  private void checkUsers(InfoText info) throws IOException {
+  /** Returns the lines of ACL LIST, or null if it is refused. */
+  private @Nullable List<String> checkUsers(InfoText info) throws IOException {
     boolean hasAcl = !info.text("redis_version").matches("[2-5]\\..*");
-    List<String> lines = hasAcl ? server.list("ACL users", "ACL", "LIST") : null;
+    List<String> lines = hasAcl ? server.list("ACL users", "ACL", "LIST") : List.of();
     List<String> users = new ArrayList<>();
     List<String> withAllChannels = new ArrayList<>();
     for (String line : lines == null ? List.<String>of() : lines) {
@@ -210,6 +216,7 @@ final class ServerCheck {
     if (hasAcl && info.isBeforeRedis7()) {
       BeforeRedis7.reportChannels(lines == null ? List.of("each user") : withAllChannels, report);
     }
+    return lines;
   }
 
   private void chooseNext(Address address, InfoText info) throws IOException {

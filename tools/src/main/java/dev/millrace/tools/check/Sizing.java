@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 
 /** Computes memory, retention and volume by the rules of docs/production.md. */
 final class Sizing {
-  private static final long GB = 1L << 30;
+  static final long GB = 1L << 30;
 
   /** The sizes of a GET and of a SET with a short key and value. */
   private static final int READ_BYTES = 25;
@@ -183,7 +183,7 @@ final class Sizing {
       long missedBytes, long dataBytes, Duration outage, String when, Report report) {
     // A base is at most as large as the dataset.
     long retentionGb = Math.ceilDiv(missedBytes + dataBytes, GB);
-    long volumeGb = Math.ceilDiv(2 * (retentionGb * GB + dataBytes), GB);
+    long volumeGb = volumeGb(retentionGb, dataBytes);
     report.figure("outage_seconds", outage.toSeconds());
     report.figure("outage_write_bytes", missedBytes);
     report.figure("retention_bytes", retentionGb * GB);
@@ -193,6 +193,10 @@ final class Sizing {
         "disk",
         "for an outage of %s %s: aof-retention-size %dgb, on a volume of %d GB"
             .formatted(text(outage), when, retentionGb, volumeGb));
+  }
+
+  static long volumeGb(long retentionGb, long dataBytes) {
+    return Math.ceilDiv(2 * (retentionGb * GB + dataBytes), GB);
   }
 
   static void memory(long dataBytes, String origin, Report report) {
@@ -205,7 +209,7 @@ final class Sizing {
         "%s %s: plan %s for the process".formatted(text(dataBytes), origin, text(processBytes)));
   }
 
-  private static String text(long bytes) {
+  static String text(long bytes) {
     int power = Math.clamp((63 - Long.numberOfLeadingZeros(bytes)) / 10, 0, 4);
     return power == 0
         ? bytes + " B"

@@ -120,7 +120,7 @@ public final class ConfigSyntax {
   }
 
   /** The inverse of {@link #split}. */
-  static String join(List<String> words) {
+  public static String join(List<String> words) {
     return String.join(" ", words.stream().map(ConfigSyntax::quoteIfNeeded).toList());
   }
 

@@ -16,14 +16,14 @@ import java.util.List;
  * Expands the path of an {@code include}. Wildcards may also appear in directory names. A name that
  * starts with a dot matches only a pattern that starts with a dot.
  */
-final class IncludePattern {
+public final class IncludePattern {
   private IncludePattern() {}
 
   /**
    * Returns the matching files, sorted by name. A path without wildcards is returned even if it
    * does not exist.
    */
-  static List<Path> files(String pattern) throws IOException {
+  public static List<Path> files(String pattern) throws IOException {
     if (!GlobPattern.isPattern(pattern)) {
       return List.of(Path.of(pattern));
     }

@@ -280,6 +280,11 @@ public final class Replica {
     offsetBeforeBase = offset;
   }
 
+  /** Whether it has yet to acknowledge a base that comes first. */
+  boolean isLoadingBaseFirst() {
+    return offsetBeforeBase >= 0;
+  }
+
   /** The offset from which the replica has yet to fetch the stream, or {@code NO_GAP}. */
   long gapStart() {
     return gapStart;

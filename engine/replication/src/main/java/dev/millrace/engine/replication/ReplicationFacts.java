@@ -1,5 +1,6 @@
 package dev.millrace.engine.replication;
 
+import dev.millrace.aof.resync.BaseFirstTerms;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.core.SegmentInfo;
 import dev.millrace.aof.transfer.LinkCompression;
@@ -104,7 +105,15 @@ final class ReplicationFacts implements ReplicationStatus {
         + lag.remainingSeconds()
         + ",catch_up_seconds="
         + lags.catchUpSeconds(replica, now)
-        + compressionFields(replica);
+        + compressionFields(replica)
+        + returnField(replica);
+  }
+
+  private static String returnField(Replica replica) {
+    if (replica.isLoadingBaseFirst()) {
+      return ",returning=loading";
+    }
+    return replica.gapStart() == BaseFirstTerms.NO_GAP ? "" : ",returning=fetching";
   }
 
   private static String compressionFields(Replica replica) {

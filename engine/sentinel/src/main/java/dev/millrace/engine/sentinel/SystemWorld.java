@@ -12,6 +12,7 @@ import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.pubsub.Frame;
 import dev.millrace.engine.sentinel.watch.Connection;
+import dev.millrace.engine.sentinel.watch.RecentEvents;
 import dev.millrace.engine.sentinel.watch.World;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -42,6 +43,7 @@ final class SystemWorld implements World {
   private final Frame channel = new Frame();
   private final Frame message = new Frame();
   private final Programs programs = new Programs();
+  private final RecentEvents recentEvents = new RecentEvents();
   private @Nullable PluginContext context;
   private @Nullable Path file;
   private @Nullable OffExecutor files;
@@ -136,6 +138,7 @@ final class SystemWorld implements World {
   @Override
   public void event(Level level, String type, String text) {
     log(level, type + " " + text);
+    recentEvents.add(now(), level, type, text);
     if (level != Level.DEBUG) {
       channel.beginPart().raw(type);
       message.beginPart().raw(text);
@@ -143,6 +146,11 @@ final class SystemWorld implements World {
           .channels()
           .publish(channel.address(), (int) channel.bytes(), message.address(), message.bytes());
     }
+  }
+
+  @Override
+  public RecentEvents recentEvents() {
+    return recentEvents;
   }
 
   @Override

@@ -70,10 +70,11 @@ class SentinelServerTest {
   }
 
   @Test
-  void shouldHaveTheStockSentinelCommandsAndValkeyAliases() {
+  void shouldHaveTheStockSentinelCommandsValkeyAliasesAndTwoOfItsOwn() {
     TreeSet<String> expected = words(reply(stock, "COMMAND LIST"));
     List.of("get-primary-addr-by-name", "is-primary-down-by-addr", "primaries", "primary")
         .forEach(name -> expected.add("sentinel|" + name));
+    expected.addAll(List.of("sentinel|candidates", "sentinel|events"));
     assertThat(words(reply(ours, "COMMAND LIST"))).isEqualTo(expected);
   }
 

@@ -39,6 +39,15 @@ record InfoReply(Map<String, String> fields) {
     return Long.parseLong(text(field));
   }
 
+  boolean is(String field, String value) {
+    return text(field).equals(value);
+  }
+
+  /** Returns a numeric field, or NaN if it is missing, for which every comparison is false. */
+  double value(String field) {
+    return has(field) ? decimal(field) : Double.NaN;
+  }
+
   double decimal(String field) {
     return Double.parseDouble(text(field));
   }

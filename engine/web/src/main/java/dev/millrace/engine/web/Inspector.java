@@ -29,12 +29,8 @@ final class Inspector {
 
   /** Why the server is not ready; empty if it is. */
   Optional<String> unreadyReason(Purpose purpose) {
-    return unreadyReason(
-        purpose,
-        InfoReply.parse(run("INFO", "persistence", "replication", "consensus", "voter").text()));
-  }
-
-  private Optional<String> unreadyReason(Purpose purpose, InfoReply info) {
+    InfoReply info =
+        InfoReply.parse(run("INFO", "persistence", "replication", "consensus", "voter").text());
     return new Readiness(server).unreadyReason(purpose, info, clusterInfo());
   }
 
@@ -44,23 +40,32 @@ final class Inspector {
     return InfoReply.parse(isNode ? run("CLUSTER", "INFO").text() : "");
   }
 
-  /** Takes one sample for {@link History}. */
-  InfoReply activity() {
-    InfoReply info = InfoReply.parse(run("INFO", "stats", "persistence", "replication").text());
-    info.fields().put(History.TIME_MILLIS, Long.toString(server.clock().wallMillis()));
-    return info;
+  /** Takes one sample for {@link History} and {@link Verdict}, from the sections that they need. */
+  Facts activity() {
+    Facts facts = facts("INFO", "stats", "persistence", "replication", "consensus", "voter");
+    facts.info().fields().put(History.TIME_MILLIS, Long.toString(server.clock().wallMillis()));
+    return facts;
+  }
+
+  private Facts facts(String... infoCommand) {
+    InfoReply info = InfoReply.parse(run(infoCommand).text());
+    InfoReply cluster = clusterInfo();
+    Readiness readiness = new Readiness(server);
+    Reply masters = mode() == Mode.SENTINEL ? run("SENTINEL", "MASTERS") : Reply.NONE;
+    return new Facts(
+        server.clock().getAsLong(),
+        info,
+        cluster,
+        readiness.unreadyReason(Purpose.READS, info, cluster),
+        readiness.unreadyReason(Purpose.WRITES, info, cluster),
+        server.config().replication.replicaMaxStaleness.value(),
+        masters.items().stream().map(this::monitored).toList());
   }
 
   Metrics metrics() {
-    InfoReply info = InfoReply.parse(run("INFO", "everything").text());
-    List<Metrics.Source> sources = new ArrayList<>();
-    sources.add(new FieldMetrics(info));
-    sources.add(new ReplicationMetrics(info));
-    sources.add(
-        new HealthMetrics(
-            startedMillis,
-            unreadyReason(Purpose.READS, info).isEmpty(),
-            unreadyReason(Purpose.WRITES, info).isEmpty()));
+    Facts facts = facts("INFO", "everything");
+    InfoReply info = facts.info();
+    List<Metrics.Source> sources = new ArrayList<>(facts.metrics(startedMillis));
     if (mode().hasDataset()) {
       sources.add(
           new CommandMetrics(
@@ -71,33 +76,27 @@ final class Inspector {
               run("SLOWLOG", "GET", "1")));
       sources.add(new ConfigMetrics(info, run(ConfigMetrics.COMMAND.toArray(String[]::new))));
     }
-    if (info.text("cluster_enabled").equals("1")) {
-      sources.add(new ClusterMetrics(clusterInfo()));
-    }
-    if (mode() == Mode.SENTINEL) {
-      run("SENTINEL", "MASTERS").items().forEach(master -> sources.add(monitored(master)));
-    }
     return new Metrics(sources);
   }
 
-  private SentinelMetrics monitored(Reply master) {
+  private MonitoredMaster monitored(Reply master) {
     String name = master.get("name").text();
-    return new SentinelMetrics(
+    return new MonitoredMaster(
         master,
         run("SENTINEL", "REPLICAS", name),
         run("SENTINEL", "SENTINELS", name),
-        run("SENTINEL", "CKQUORUM", name));
+        run("SENTINEL", "CKQUORUM", name),
+        run("SENTINEL", "CANDIDATES", name));
   }
 
   PageState pageState() {
-    InfoReply info = InfoReply.parse(run("INFO", "everything").text());
+    Facts facts = facts("INFO", "everything");
     return new PageState(
-        info,
-        unreadyReason(Purpose.READS, info),
+        facts,
         mode().hasDataset() ? run("MILLRACE", "LOG") : Reply.NONE,
         mode().hasDataset() ? run("MILLRACE", "RESYNCS", "8") : Reply.NONE,
-        mode() == Mode.SENTINEL ? run("SENTINEL", "MASTERS") : Reply.NONE,
-        info.has("consensus_state") ? run("MILLRACE", "CONSENSUS", "CHANGES") : Reply.NONE);
+        mode() == Mode.SENTINEL ? run("SENTINEL", "EVENTS") : Reply.NONE,
+        facts.info().has("consensus_state") ? run("MILLRACE", "CONSENSUS", "CHANGES") : Reply.NONE);
   }
 
   /** The reply to MILLRACE WRITES. */

@@ -1,27 +1,25 @@
 package dev.millrace.engine.web;
 
+import dev.millrace.engine.config.ByteText;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Function;
 
 /**
  * The content of {@code /state}: the fields that the status page shows, and no others.
  *
- * @param unreadyReason why the server is not ready
  * @param log the reply to MILLRACE LOG
  * @param resyncs the reply to MILLRACE RESYNCS
- * @param masters the reply to SENTINEL MASTERS
+ * @param events the reply to SENTINEL EVENTS
  * @param changes the reply to MILLRACE CONSENSUS CHANGES
  */
 record PageState(
-    InfoReply info,
-    Optional<String> unreadyReason,
+    Facts facts,
     Reply log,
     Reply resyncs,
-    Reply masters,
+    Reply events,
     Reply changes) {
   private static final int ROWS_MAX = 100;
   private static final int COMMANDS_MAX = 10;
@@ -38,10 +36,11 @@ record PageState(
           + " consensus_tolerated_node_failures consensus_tolerated_voter_failures"
           + " voter_state voter_count voter_raft_term voter_lag_entries";
 
-  Response response(History history) {
+  Response response(History history, Verdict verdict) {
+    InfoReply info = facts.info();
     Map<String, Object> state = new LinkedHashMap<>();
     state.put("server", select(info::text, SERVER_FIELDS));
-    unreadyReason.ifPresent(reason -> state.put("obstacle", DisplayName.of(reason)));
+    state.put("verdict", verdict.entries(facts).stream().limit(ROWS_MAX).map(PageState::row).toList());
     if (!log.entries().isEmpty()) {
       addData(state);
       state.put("history", history.points());
@@ -56,21 +55,57 @@ record PageState(
               .toList());
     }
     if (info.has("sentinel_masters")) {
+      state.put("masters", facts.masters().stream().limit(ROWS_MAX).map(PageState::row).toList());
       state.put(
-          "masters",
-          replyRows(masters, "name ip port flags num-slaves num-other-sentinels quorum"));
+          "events",
+          events.items().stream()
+              .map(each ->
+                  List.of(
+                      each.get("time-ms").text(),
+                      each.get("type").text(),
+                      ByteText.readable(each.get("text").text())))
+              .toList());
     }
     return Response.json(state);
   }
 
+  private static Map<String, String> row(Verdict.Entry entry) {
+    Finding finding = entry.finding();
+    return Map.of(
+        "severity", entry.severity().label(),
+        "subject", finding.subject(),
+        "text", finding.text(),
+        "remedy", finding.condition().remedy,
+        "alert", finding.condition().alert());
+  }
+
+  private static Map<String, Object> row(MonitoredMaster monitored) {
+    Map<String, Object> row =
+        new LinkedHashMap<>(
+            select(field -> monitored.master().get(field).text(), "name ip port flags quorum failover-state"));
+    row.put(
+        "replicas",
+        replyRows(
+            monitored.candidates(),
+            "ip port flags role-reported master-link-status slave-priority slave-repl-offset promotable obstacle"));
+    row.put("sentinels", replyRows(monitored.peers(), "ip port flags"));
+    return row;
+  }
+
+  private static Map<String, String> row(ConnectedReplica replica) {
+    Map<String, String> row =
+        select(
+            replica.line()::text,
+            "ip port state offset lag source lag_bytes lag_seconds left_bytes left_seconds catch_up_seconds plain_bytes sent_bytes");
+    row.put("condition", replica.state());
+    return row;
+  }
+
   private void addData(Map<String, Object> state) {
+    InfoReply info = facts.info();
     state.put("keys", info.numbered("db").stream().mapToLong(db -> db.number("keys")).sum());
     state.put("log", log.numbers());
-    state.put(
-        "replicas",
-        rows(
-            info.numbered("slave"),
-            "ip port state offset lag source lag_bytes lag_seconds left_bytes left_seconds catch_up_seconds plain_bytes sent_bytes"));
+    state.put("replicas", facts.replicas().stream().limit(ROWS_MAX).map(PageState::row).toList());
     state.put(
         "absent",
         rows(
@@ -85,6 +120,7 @@ record PageState(
   }
 
   private List<Map<String, String>> busiestCommands() {
+    InfoReply info = facts.info();
     Map<String, InfoReply> percentiles = info.named("latency_percentiles_usec_");
     Comparator<InfoReply> byCalls = Comparator.comparingLong(command -> command.number("calls"));
     return info.named("cmdstat_").entrySet().stream()

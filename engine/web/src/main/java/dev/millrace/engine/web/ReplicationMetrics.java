@@ -129,7 +129,7 @@ record ReplicationMetrics(InfoReply info) implements Metrics.Source {
         replica.text("state").equals("lost") ? 0 : 1);
   }
 
-  private static Labels address(InfoReply replica) {
+  static Labels address(InfoReply replica) {
     return labels("slave_ip", replica.text("ip"), "slave_port", replica.text("port"));
   }
 

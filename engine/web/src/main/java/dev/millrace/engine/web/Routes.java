@@ -56,13 +56,14 @@ final class Routes {
   private final Executor httpThread;
   private final Response page;
   private final History history = new History();
+  private final Verdict verdict = new Verdict();
   private final SharedQuery<String> ping;
   private final Map<Purpose, SharedQuery<Optional<String>>> readiness =
       new EnumMap<>(Purpose.class);
   private final SharedQuery<Metrics> metrics;
   private final SharedQuery<PageState> state;
   private final SharedQuery<Reply> days;
-  private final SharedQuery<InfoReply> activity;
+  private final SharedQuery<Facts> activity;
 
   Routes(PluginContext server, Access access, WriteRoutes writes, Executor httpThread)
       throws IOException {
@@ -85,9 +86,14 @@ final class Routes {
     activity = new SharedQuery<>(executor, inspector::activity, TIMEOUT);
   }
 
-  /** Adds a point to the charts. */
+  /** Adds a point to the charts, and keeps the verdict up to date. */
   void sample() {
-    var _ = activity.get().thenAcceptAsync(info -> history.add(info), httpThread);
+    var _ = activity.get().thenAcceptAsync(this::record, httpThread);
+  }
+
+  private void record(Facts facts) {
+    history.add(facts.info());
+    verdict.sample(facts);
   }
 
   CompletableFuture<Response> respond(HttpRequest request) {
@@ -108,7 +114,7 @@ final class Routes {
       case "/healthz" -> render(ping, pong -> Response.line(OK, pong));
       case "/readyz" -> ready(parameters.getOrDefault("role", List.of()));
       case "/metrics" -> guarded(request, () -> render(metrics, Metrics::response));
-      case "/state" -> guarded(request, () -> render(state, now -> now.response(history)));
+      case "/state" -> guarded(request, () -> render(state, now -> now.response(history, verdict)));
       case "/days" -> guarded(request, () -> render(days, all -> Response.json(all.numbers())));
       case "/writes" -> guarded(request, writes::rate).exceptionally(Routes::failure);
       case "/prefixes" ->

@@ -3,29 +3,20 @@ package dev.millrace.engine.web;
 import static dev.millrace.engine.web.Exposition.labels;
 
 import io.prometheus.metrics.model.snapshots.Labels;
-import java.util.List;
 
-/**
- * Exports the metrics of one monitored master, from SENTINEL MASTERS, REPLICAS, SENTINELS and
- * CKQUORUM.
- */
-record SentinelMetrics(Reply master, Reply replicas, Reply peers, Reply quorumCheck)
-    implements Metrics.Source {
+/** Exports the metrics of one monitored master. */
+record SentinelMetrics(MonitoredMaster monitored) implements Metrics.Source {
   private static final String PREFIX = "redis_sentinel_master_";
-
-  /** {@code ok}, {@code sdown} or {@code odown}, as in INFO. */
-  static String status(Reply instance) {
-    List<String> flags = List.of(instance.get("flags").text().split(","));
-    return flags.contains("o_down") ? "odown" : flags.contains("s_down") ? "sdown" : "ok";
-  }
 
   @Override
   public void addTo(Exposition out) {
+    Reply master = monitored.master();
+    Reply peers = monitored.peers();
     Labels name = labels("master_name", master.get("name").text());
     Labels labels =
         name.merge(
             labels("master_address", master.get("ip").text() + ":" + master.get("port").text()));
-    String status = status(master);
+    String status = MonitoredMaster.status(master);
     out.gauge(
         PREFIX + "status",
         "1 if the master is up.",
@@ -35,9 +26,14 @@ record SentinelMetrics(Reply master, Reply replicas, Reply peers, Reply quorumCh
         PREFIX + "ckquorum_status",
         "1 if enough Sentinels are reachable for a failover.",
         name,
-        quorumCheck.isError() ? 0 : 1);
+        monitored.quorumCheck().isError() ? 0 : 1);
     out.gauge(PREFIX + "slaves", "Known replicas.", labels, master.get("num-slaves").decimal());
-    out.gauge(PREFIX + "ok_slaves", "Replicas that are up.", labels, countUp(replicas));
+    out.gauge(PREFIX + "ok_slaves", "Replicas that are up.", labels, countUp(monitored.replicas()));
+    out.gauge(
+        "millrace_sentinel_promotable_replicas",
+        "Replicas that an automatic failover could promote.",
+        name,
+        (double) monitored.promotable());
     out.gauge(
         PREFIX + "sentinels", "Known Sentinels, with this one.", labels, peers.items().size() + 1);
     out.gauge(
@@ -62,10 +58,10 @@ record SentinelMetrics(Reply master, Reply replicas, Reply peers, Reply quorumCh
         PREFIX + name,
         "From " + field + " of SENTINEL MASTERS.",
         labels,
-        master.get(field).decimal());
+        monitored.master().get(field).decimal());
   }
 
   private static double countUp(Reply instances) {
-    return (double) instances.items().stream().filter(each -> status(each).equals("ok")).count();
+    return (double) instances.items().stream().filter(MonitoredMaster::isUp).count();
   }
 }

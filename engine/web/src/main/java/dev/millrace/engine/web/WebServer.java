@@ -52,8 +52,8 @@ final class WebServer implements AutoCloseable {
       throw new IOException(
           "cannot listen on http-port " + port + " at " + host + ": " + e.getMessage(), e);
     }
+    var _ = loop.scheduleWithFixedDelay(routes::sample, 1, 1, TimeUnit.SECONDS);
     if (server.config().mode().hasDataset()) {
-      var _ = loop.scheduleWithFixedDelay(routes::sample, 1, 1, TimeUnit.SECONDS);
       var _ = loop.scheduleWithFixedDelay(writes::tick, 1, 1, TimeUnit.SECONDS);
     }
     LOG.info("Serving metrics and the status page at http://{}:{}/", host, port);

@@ -8,6 +8,8 @@ final class Help {
   private static final String TEXT =
       """
       SENTINEL <subcommand> [<arg> [value] [opt] ...]. Subcommands are:
+      CANDIDATES <master-name>
+          Each replica of a master, whether it could be promoted, and why not.
       CKQUORUM <master-name>
           Tells whether enough Sentinels are reachable for both the quorum and a majority.
       CONFIG SET <param> <value>
@@ -49,6 +51,8 @@ final class Help {
           Changes the settings of one master, on this Sentinel only.
       SIMULATE-FAILURE [CRASH-AFTER-ELECTION] [CRASH-AFTER-PROMOTION] [HELP]
           For tests: makes this Sentinel exit at that step of its next failover.
+      EVENTS
+          The last events, newest first.
       HELP
           Lists the subcommands.
       """;

@@ -70,21 +70,33 @@ final class ReplicaChoice {
     return isHealthy(replica, master) ? fitness.refusal(replica, unforcedKind(master)) : null;
   }
 
+  /** Why a replica cannot be promoted without force; null if it can. */
+  @Nullable String obstacle(Replica replica) {
+    PromotionRefusal refusal = refusal(replica);
+    return refusal != null ? refusal.explanation() : ailment(replica, replica.master());
+  }
+
   private static Kind unforcedKind(Master master) {
     return master.isDown ? Kind.AUTOMATIC : Kind.PLANNED;
   }
 
   private boolean isHealthy(Replica replica, Master master) {
+    return ailment(replica, master) == null;
+  }
+
+  private @Nullable String ailment(Replica replica, Master master) {
     long ping = clock.period(Period.PING) * MAX_MISSED_PINGS;
     // The maximum age of the replica's last INFO reply. It is shorter while the master is down,
     // because replicas are then polled every second.
     long report = master.isDown ? ping : clock.period(Period.INFO) * MAX_MISSED_REPORTS;
-    return !replica.isDown
-        && !replica.isUnrelatedReplica()
-        && !replica.link.isBroken()
-        && clock.since(replica.link.availableAt) <= ping
-        && replica.report.following().priority() != 0
-        && clock.since(replica.reportedAt) <= report;
+    if (replica.isUnrelatedReplica()) {
+      return "its data is not from this master";
+    } else if (replica.isDown || replica.link.isBroken() || clock.since(replica.link.availableAt) > ping) {
+      return "it is down, or this Sentinel cannot reach it";
+    } else if (replica.report.following().priority() == 0) {
+      return "it reports priority 0: that is its replica-priority, or it is delayed or lacks data";
+    }
+    return clock.since(replica.reportedAt) > report ? "it does not reply to INFO" : null;
   }
 
   /**

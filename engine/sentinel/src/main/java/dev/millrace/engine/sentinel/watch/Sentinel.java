@@ -70,6 +70,9 @@ public final class Sentinel {
     DownQuery downQuestion = new DownQuery(names, roster, tilt, votes, stateFile);
     queries.addAsync("is-master-down-by-addr", 5, downQuestion::answer);
     queries.addAsync("is-primary-down-by-addr", 5, downQuestion::answer);
+    Candidates candidates = new Candidates(clock, names);
+    queries.add("candidates", 2, args -> candidates.of(queries.master(args)));
+    queries.add("events", 1, _ -> world.recentEvents().answer());
   }
 
   /**

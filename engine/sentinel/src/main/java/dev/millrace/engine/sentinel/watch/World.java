@@ -50,6 +50,11 @@ public interface World {
   /** Logs and publishes an event. */
   void event(Level level, String type, String text);
 
+  /** The last of those events, if this world keeps them. */
+  default RecentEvents recentEvents() {
+    return new RecentEvents();
+  }
+
   /** Writes to the server log without publishing. */
   default void log(Level level, String text) {}
 
