@@ -17,6 +17,7 @@ import dev.millrace.process.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,6 +70,20 @@ class MigratingPageTest {
       assertThat(redis.client().text("GET", "counter")).isEqualTo(count);
       page.run("./millrace compare 10.0.0.1:6379 10.0.0.2:6379 # equal", IDLE);
     }
+  }
+
+  @Test
+  @Tag("long")
+  void aRetiredRedisShouldNotStayListedAsAbsent() throws Exception {
+    int redis = startRedis(LaterPeers.REDIS_8.server(), LOGIN);
+    MigratingPage page = page(PASSWORD, LOGIN, redis, port);
+    Path file = page.directory().resolve("millrace.conf");
+    Files.delete(file);
+    page.runSection("Write the configuration", IDLE);
+    Files.write(file, List.of("port " + port, "dir " + page.directory()), StandardOpenOption.APPEND);
+
+    page.runSection("By replication", IDLE);
+    page.runSection("Finish: forget the retired servers", IDLE);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.millrace.tools.check;
 
+import dev.millrace.engine.acl.Passwords;
 import dev.millrace.engine.config.ByteText;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigSyntax;
@@ -135,7 +136,7 @@ record RunningConfig(List<String> namesAndValues, boolean isValkey, List<String>
     Pattern implied =
         Pattern.compile(
             "user default on( sanitize-payload)? %s( sanitize-payload)? ~\\*( &\\*)?( alldbs)? \\+@all"
-                .formatted(password.isEmpty() ? "nopass" : "#" + sha256(password)));
+                .formatted(password.isEmpty() ? "nopass" : "#" + Passwords.hash(source.server.requirepass.bytes())));
     for (String user : users) {
       List<String> words = List.of(user.split(" +"));
       if (!implied.matcher(user).matches() && words.getFirst().matches("user|role")) {
@@ -146,14 +147,5 @@ record RunningConfig(List<String> namesAndValues, boolean isValkey, List<String>
 
   private static String line(String name, List<String> values) {
     return ConfigSyntax.join(Stream.concat(Stream.of(name), values.stream()).toList());
-  }
-
-  private static String sha256(String password) {
-    try {
-      byte[] bytes = password.getBytes(StandardCharsets.ISO_8859_1);
-      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
-    } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("every JDK has SHA-256", e);
-    }
   }
 }

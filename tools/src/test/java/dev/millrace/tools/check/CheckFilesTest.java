@@ -117,6 +117,12 @@ class CheckFilesTest {
   }
 
   @Test
+  void aLargeBacklogShouldBeAdvisedAgainst() throws IOException {
+    assertThat(check("repl-backlog-size 65mb").out()).contains("leave out repl-backlog-size");
+    assertThat(check("repl-backlog-size 64mb").out()).doesNotContain("repl-backlog-size");
+  }
+
+  @Test
   void aDumpOfARedisBefore7ShouldBeWarnedOfTheWayBack() throws IOException {
     Path file = directory.resolve("dump.rdb");
     String end = "\377" + "\0".repeat(Long.BYTES);

@@ -7,12 +7,13 @@ import java.util.HexFormat;
 import java.util.Set;
 
 /** Password hashing; plaintext passwords are never stored. Stateless and thread-safe. */
-final class Passwords {
+public final class Passwords {
   private static final int HASH_LENGTH = 64;
 
   private Passwords() {}
 
-  static String hash(byte[] password) {
+  /** The hash as {@code ACL LIST} shows it. */
+  public static String hash(byte[] password) {
     try {
       return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(password));
     } catch (NoSuchAlgorithmException impossible) {

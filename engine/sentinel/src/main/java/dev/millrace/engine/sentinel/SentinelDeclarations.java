@@ -53,9 +53,9 @@ final class SentinelDeclarations {
 
   private static Command.Builder[] subcommands() {
     return new Command.Builder[] {
-      linearTime("candidates", 3, "8.0.0", "Returns whether each replica could be promoted.")
+      linearTime("candidates", 3, "7.0.0", "Returns whether each replica could be promoted.")
           .arguments(MASTER),
-      linearTime("events", 2, "8.0.0", "Returns the last events, newest first."),
+      linearTime("events", 2, "7.0.0", "Returns the last events, newest first."),
       constantTime(
               "ckquorum",
               3,

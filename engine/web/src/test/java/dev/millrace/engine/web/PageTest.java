@@ -58,7 +58,8 @@ class PageTest {
           .contains("<td class=\"number\" data-heading=\"calls\">3,000</td>", " min ago")
           .contains(">Bytes per minute, in your time zone<", ">10.0.0.7:6379 missed 3.")
           .doesNotContain(">no replica is online<", ">no fsyncs<", ">no samples yet<")
-          .contains("<dt>keys</dt><dd>3,000</dd>", "<span id=\"trouble\" role=\"status\"></span>");
+          .contains("<dt>keys</dt><dd>3,000</dd>")
+          .containsSubsequence("id=\"verdict\"", "10.0.0.7:6379 has been away", ">Replicas<", ">Activity<");
       takeScreenshotsUnderLoad(master, address);
 
       addAbsentReplica(master, "<i>host</i>");
@@ -81,7 +82,63 @@ class PageTest {
       await().until(() -> replica.infoNumber("replication", "master_data_stale") == 1);
 
       assertThat(browse("--dump-dom", "http://127.0.0.1:" + http + "/"))
-          .contains(">stale replica of 127.0.0.1:");
+          .contains(">stale replica of 127.0.0.1:", "id=\"verdict\" class=\"fault\"")
+          .contains("has no link to its master", "Check the master, the network and masterauth");
+    }
+  }
+
+  @Test
+  void aReplicaThatFallsBehindShouldTurnTheVerdictAndItsRowRed() {
+    int http = ServerProcess.freePort();
+    String address = "http://127.0.0.1:" + http + "/";
+    try (ProcessPeer master = LiveServer.startLean("--http-port", "" + http, "--replica-max-staleness", "1");
+        RespClient standby = RespClient.connect(master.port())) {
+      assertThat(browse("--dump-dom", address)).contains("class=\"well\"", ">All is well<");
+
+      master.client().text("SET", "received", "v");
+      standby.text("REPLCONF", "ip-address", "10.0.0.7", "listening-port", 6379);
+      standby.text("PSYNC", master.infoField("replication", "master_replid"), master.offset() + 1);
+      standby.send("REPLCONF", "ACK", master.offset());
+      master.client().text("SET", "missed", "v".repeat(2_000_000));
+      await().until(() -> !master.infoField("replication", "slave0").matches(".*lag_seconds=[01],.*"));
+
+      assertThat(browse("--dump-dom", address))
+          .containsSubsequence(
+              "class=\"fault\"",
+              "The replica 10.0.0.7:6379 is 2 MB and ",
+              "give it a faster link",
+              "<tr class=\"bad\">",
+              ">stale</td>");
+    }
+  }
+
+  @Test
+  void aSentinelShouldListItsServersAndEvents(@TempDir Path home) throws Exception {
+    int port = ServerProcess.freePort();
+    int http = ServerProcess.freePort();
+    try (ProcessPeer master = LiveServer.startLean();
+        ProcessPeer replica = LiveServer.startLean();
+        ProcessPeer standby = LiveServer.startLean("--replica-priority", "0")) {
+      for (ProcessPeer each : List.of(replica, standby)) {
+        each.client().text("REPLICAOF", "127.0.0.1", master.port());
+        await().until(() -> each.client().text("INFO").contains("link_status:up"));
+      }
+      String directives = "bind 127.0.0.1\nport %d\nhttp-port %d\ndir %s\nsentinel monitor <i>main 127.0.0.1 %d 1\n";
+      Path file = Files.writeString(home.resolve("sentinel.conf"), directives.formatted(port, http, home, master.port()));
+      List<String> command = new ArrayList<>(LiveServer.program());
+      command.addAll(List.of(file.toString(), "--sentinel"));
+      try (ServerProcess sentinel = new ServerProcess("sentinel", port, new ProcessBuilder(command), home.resolve("log"))) {
+        sentinel.awaitReady();
+        String address = "http://127.0.0.1:" + http + "/";
+
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .untilAsserted(() ->
+                assertThat(browse("--dump-dom", address))
+                    .contains(">All is well<", "<h2>&lt;i&gt;main</h2>", ">+slave</td>")
+                    .contains("promoted\">yes<", "promoted\">no: it reports priority 0")
+                    .doesNotContain("<i>"));
+      }
     }
   }
 

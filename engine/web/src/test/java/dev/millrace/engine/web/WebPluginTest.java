@@ -180,6 +180,7 @@ class WebPluginTest {
       server.follow(master.port());
       await().until(() -> get("/readyz").statusCode() == 503);
       assertThat(get("/readyz").body()).startsWith("This replica is stuck");
+      assertThat(get("/state").body()).contains("\"alert\":\"MillraceReplicaStuck\"");
 
       server.client().text("REPLICAOF", "NO", "ONE");
 
