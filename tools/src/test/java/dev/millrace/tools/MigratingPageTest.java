@@ -80,7 +80,8 @@ class MigratingPageTest {
     Path file = page.directory().resolve("millrace.conf");
     Files.delete(file);
     page.runSection("Write the configuration", IDLE);
-    Files.write(file, List.of("port " + port, "dir " + page.directory()), StandardOpenOption.APPEND);
+    Files.write(
+        file, List.of("port " + port, "dir " + page.directory()), StandardOpenOption.APPEND);
 
     page.runSection("By replication", IDLE);
     page.runSection("Finish: forget the retired servers", IDLE);

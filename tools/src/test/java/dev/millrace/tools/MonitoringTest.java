@@ -3,6 +3,7 @@ package dev.millrace.tools;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.millrace.engine.testing.Browser;
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.Program;
 import dev.millrace.engine.testing.RespClient;
@@ -106,6 +107,26 @@ class MonitoringTest {
           .extracting(MatchResult::group)
           .allMatch(name -> exported.indexOf("\n# TYPE " + name + " ") >= 0);
     }
+  }
+
+  @Test
+  void aSentinelsPageShouldListItsServersAndEvents(@TempDir Path profile) throws Exception {
+    Node master = start(new Node(), "");
+    for (int priority : List.of(0, 100)) {
+      String directives = "replicaof 127.0.0.1 " + master.port() + "\nreplica-priority " + priority;
+      check(start(new Node(), directives), "redis_master_link_up 1");
+    }
+    String monitor = "sentinel monitor <i>main 127.0.0.1 " + master.port() + " 1";
+    Node sentinel = start(new Node(), monitor, "--sentinel");
+    String address = "http://127.0.0.1:" + sentinel.httpPort() + "/";
+
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(() ->
+            assertThat(Browser.run(profile, "--dump-dom", address))
+                .contains(">All is well<", "<h2>&lt;i&gt;main</h2>", ">+slave</td>")
+                .contains("promoted\">yes<", "promoted\">no: it reports priority 0")
+                .doesNotContain("<i>"));
   }
 
   private void replication(Node master) throws Exception {

@@ -78,7 +78,7 @@ public final class CheckCommand implements Callable<Integer> {
       names = "--write",
       paramLabel = "FILE",
       description =
-          "Write a configuration for Millrace to this new file, from the server or the redis.conf.")
+          "Convert the source's configuration for Millrace, and write it to this new file.")
   private @Nullable Path target;
 
   @Option(names = "--json", description = "Print one JSON object, with complete lists.")

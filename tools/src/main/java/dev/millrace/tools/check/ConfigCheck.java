@@ -227,7 +227,8 @@ final class ConfigCheck {
         "these are not at their defaults; put yours into millrace.conf",
         changed(config)
             .filter(name -> !WithoutEffect.NAMES.contains(name) && !name.equals("appendonly"))
-            .filter(name -> !name.equals("repl-backlog-size") || !RetentionLine.hasLargeBacklog(config))
+            .filter(
+                name -> !name.equals("repl-backlog-size") || !RetentionLine.hasLargeBacklog(config))
             .toList());
   }
 

@@ -21,8 +21,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The {@code millrace.conf} that is being written. Each change gets its comment, and is named in the
- * report. Text has one char per byte.
+ * The {@code millrace.conf} that is being written. Each change gets its comment, and is named in
+ * the report. Text has one char per byte.
  */
 final class ConfigDraft {
   private static final int COLUMNS = 100;
@@ -98,7 +98,7 @@ final class ConfigDraft {
     keep(line);
   }
 
-  /** Replaces an {@code include} line by the draft of what it includes. */
+  /** Replaces a line by the draft of the files that it includes. */
   void inline(String line, ConfigDraft included) {
     explain(Change.CHANGED, line, "the included lines follow, because some of them must change");
     commentOut(line);
@@ -140,7 +140,7 @@ final class ConfigDraft {
     } catch (IOException e) {
       throw new IOException("cannot write " + file + ": " + FileErrors.cause(e), e);
     }
-    report.add(Section.WRITTEN, "file", file + ", which only its owner can read");
+    report.add(Section.WRITTEN, "file", file + " has the configuration; only its owner can read it");
     changes.forEach((change, names) -> {
       if (change != Change.REFUSED) {
         report.list(Section.WRITTEN, change.label, "see the comments on", names);

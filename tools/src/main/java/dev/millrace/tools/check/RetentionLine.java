@@ -4,7 +4,9 @@ import dev.millrace.engine.config.Config;
 import java.time.Duration;
 import java.util.OptionalLong;
 
-/** Chooses the {@code aof-retention-size} of a written configuration, which replaces the backlog. */
+/**
+ * Chooses the {@code aof-retention-size} of a written configuration, which replaces the backlog.
+ */
 final class RetentionLine {
   static final String NAME = "aof-retention-size";
   static final String WHY_NO_BACKLOG =
@@ -45,22 +47,28 @@ final class RetentionLine {
 
   /** Covers the outage on every master that was measured. */
   static void ofServer(Config source, Duration outage, ConfigDraft draft, Report report) {
-    OptionalLong sized = report.largest("retention_bytes");
+    OptionalLong missed = report.largest("outage_write_bytes");
     long configured = source.persistence.aofRetentionSize.value();
-    if (sized.isEmpty()) {
-      draft.comment("millrace check, on " + NAME + ": not sized, because the write rate is unknown.");
+    if (missed.isEmpty()) {
+      draft.comment(
+          "millrace check, on " + NAME + ": not sized, because the write rate is unknown.");
       if (source.persistence.aofRetentionSize.isExplicit()) {
         draft.keep(NAME + " " + source.persistence.aofRetentionSize.text());
       }
       return;
     }
-    long dataBytes = report.largest("data_bytes").orElseThrow();
+    // Unlike the default, an explicit size does not grow with the data.
+    long dataBytes =
+        Math.max(report.largest("data_bytes").orElseThrow(), source.memory.maxmemory.value());
+    long sized = missed.getAsLong() + dataBytes;
     long floor = Math.max(configured, size(source, dataBytes));
-    String why = "covers an outage of " + Sizing.text(outage) + " at the measured writes";
-    if (floor > sized.getAsLong()) {
+    String why =
+        "covers an outage of %s at the measured writes, with a dataset of %s"
+            .formatted(Sizing.text(outage), Sizing.text(dataBytes));
+    if (Math.ceilDiv(floor, Sizing.GB) > Math.ceilDiv(sized, Sizing.GB)) {
       why += ", and is raised to hold no less than the default or the source's settings";
     }
-    add(Math.max(floor, sized.getAsLong()), dataBytes, why, draft, report);
+    add(Math.max(floor, sized), dataBytes, why, draft, report);
   }
 
   /**

@@ -8,12 +8,8 @@ import dev.millrace.engine.config.Directive;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.config.OtherVersions;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -104,10 +100,12 @@ record RunningConfig(List<String> namesAndValues, boolean isValkey, List<String>
         directive.takesManyArguments() ? List.of(value.split(" ", -1)) : List.of(value);
     String line = line(name, words);
     if (OWN.matcher(name).matches()) {
-      draft.drop(line, "it belongs to the source's process. Set this server's own, if it needs one");
+      draft.drop(
+          line, "it belongs to the source's process. Set this server's own, if it needs one");
     } else if (name.equals("aclfile")) {
       draft.drop(line, "the users are in this file");
-    } else if (name.equals("bind") && !words.stream().allMatch(ON_EVERY_MACHINE.asMatchPredicate())) {
+    } else if (name.equals("bind")
+        && !words.stream().allMatch(ON_EVERY_MACHINE.asMatchPredicate())) {
       // Without the line, the server would listen on all addresses.
       draft.replace(line, "bind 127.0.0.1", "add this machine's address, for clients elsewhere");
     } else if (name.equals("client-output-buffer-limit")) {
@@ -136,7 +134,10 @@ record RunningConfig(List<String> namesAndValues, boolean isValkey, List<String>
     Pattern implied =
         Pattern.compile(
             "user default on( sanitize-payload)? %s( sanitize-payload)? ~\\*( &\\*)?( alldbs)? \\+@all"
-                .formatted(password.isEmpty() ? "nopass" : "#" + Passwords.hash(source.server.requirepass.bytes())));
+                .formatted(
+                    password.isEmpty()
+                        ? "nopass"
+                        : "#" + Passwords.hash(source.server.requirepass.bytes())));
     for (String user : users) {
       List<String> words = List.of(user.split(" +"));
       if (!implied.matcher(user).matches() && words.getFirst().matches("user|role")) {

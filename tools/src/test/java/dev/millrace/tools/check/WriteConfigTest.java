@@ -45,7 +45,8 @@ class WriteConfigTest {
 
   private CommandLineRun convert(RealRedis redis, String... options) {
     List<Object> words = new ArrayList<>(List.of(options));
-    words.addAll(0, List.of("check", "127.0.0.1:" + redis.port(), "--measure=1s", "--write", target()));
+    words.addAll(
+        0, List.of("check", "127.0.0.1:" + redis.port(), "--measure=1s", "--write", target()));
     return CommandLineRun.of(words.toArray());
   }
 
@@ -94,7 +95,8 @@ class WriteConfigTest {
             "locale-collate \"\"",
             "loadmodule /opt/rejson.so",
             "rdbcompression lz4");
-    String kept = "# Mine, \u00c3\u00a4.\r\nbind 127.0.0.1\r\n\r\nrequirepass 'se cret'\r\nmaxmemory 1gb\r\n";
+    String kept =
+        "# Mine, \u00c3\u00a4.\r\nbind 127.0.0.1\r\n\r\nrequirepass 'se cret'\r\nmaxmemory 1gb\r\n";
 
     CommandLineRun run = convert(kept + String.join("\n", gone));
 
@@ -105,7 +107,8 @@ class WriteConfigTest {
       assertThat(written())
           .containsPattern("\n# millrace check, \\w+: .*\n(# .*\n)?# \\Q" + line + "\\E\n");
     }
-    assertThat(directives()).endsWith("maxmemory 1gb", "rdbcompression yes", "aof-retention-size 5gb");
+    assertThat(directives())
+        .endsWith("maxmemory 1gb", "rdbcompression yes", "aof-retention-size 5gb");
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(target())))
         .isEqualTo("rw-------");
     try (ServerProcess server = startOnWrittenFile();
@@ -119,7 +122,14 @@ class WriteConfigTest {
   @Test
   void aServerWithTheFileOfARunningOneHasItsUsersAndReplicatesFromIt() throws Exception {
     String password = "a \"b\" \\ '#\n\u00ff";
-    try (RealRedis redis = RealRedis.start("--repl-backlog-size", "4gb", "--maxmemory", "1gb", "--repl-diskless-sync-delay", "0")) {
+    try (RealRedis redis =
+        RealRedis.start(
+            "--repl-backlog-size",
+            "4gb",
+            "--maxmemory",
+            "1gb",
+            "--repl-diskless-sync-delay",
+            "0")) {
       redis.client().text("SET", "it's", "here");
       redis.client().text("ACL", "SETUSER", "app", "on", ">word", "~it's", "+get", "(+set ~\"x)");
       redis.client().text("ACL", "SETUSER", "checker", "on", ">word", "~*", "+@all");
@@ -128,7 +138,8 @@ class WriteConfigTest {
       CommandLineRun run = convert(redis, "--user=checker", "--password=word", "--outage=2h");
 
       assertThat(run.status()).as("%s", run).isZero();
-      assertThat(run.out()).contains("leave out repl-backlog-size", "Next: millrace server " + target());
+      assertThat(run.out())
+          .contains("leave out repl-backlog-size", "Next: millrace server " + target());
       assertThat(directives())
           .contains("aof-retention-size 5gb", "maxmemory 1073741824")
           .noneMatch(line -> line.matches("(dir|appendonly|repl-backlog-size|user default) .*"));
@@ -161,7 +172,9 @@ class WriteConfigTest {
     String awkward = " \"'\\#\n\r\0x41\u0085\u00a0\u00ff";
     for (int round = 0; round < 100; round++) {
       StringBuilder value = new StringBuilder();
-      random.ints(1 + random.nextInt(6), 0, awkward.length()).forEach(i -> value.append(awkward.charAt(i)));
+      random
+          .ints(1 + random.nextInt(6), 0, awkward.length())
+          .forEach(i -> value.append(awkward.charAt(i)));
       String text = value.toString();
       Files.deleteIfExists(target());
 
@@ -175,7 +188,8 @@ class WriteConfigTest {
 
   @ParameterizedTest
   @CsvSource({"10.0.0.1 ::1,bind 127.0.0.1", "127.0.0.1 -::1,bind 127.0.0.1 -::1", "'',bind \"\""})
-  void theNewServerListensOnNoMoreAddressesThanItsSource(String addresses, String line) throws IOException {
+  void theNewServerListensOnNoMoreAddressesThanItsSource(String addresses, String line)
+      throws IOException {
     convertValues("bind", addresses, "slave-announce-ip", "10.0.0.1", "port", "0");
 
     assertThat(directives()).containsExactly(line, "port 0");
@@ -183,11 +197,18 @@ class WriteConfigTest {
 
   @Test
   void aValueOfAServerThatMillraceLacksIsAnObstacleOnceItIsInTheFile() throws IOException {
-    assertThat(convertValues("appendfsync", "later").verdict()).isEqualTo(Report.Verdict.INCOMPATIBLE);
+    assertThat(convertValues("appendfsync", "later").verdict())
+        .isEqualTo(Report.Verdict.INCOMPATIBLE);
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"requirepass two words", "requirepass \"open", "tls-auth-clients-user CN", "maxmemory 4x"})
+  @ValueSource(
+      strings = {
+        "requirepass two words",
+        "requirepass \"open",
+        "tls-auth-clients-user CN",
+        "maxmemory 4x"
+      })
   void aRefusedLineThatMayProtectTheServerStaysAndStopsTheStart(String line) throws IOException {
     CommandLineRun run = convert(line + "\nloadmodule cell.so\nof-tomorrow 1\n");
 
@@ -210,7 +231,8 @@ class WriteConfigTest {
   void aSmallBacklogAndAChosenRetentionStay() throws IOException {
     convert("repl-backlog-size 64mb\naof-retention-size 3gb\nappendonly yes\n");
 
-    assertThat(directives()).containsExactly("repl-backlog-size 64mb", "aof-retention-size 3gb", "appendonly yes");
+    assertThat(directives())
+        .containsExactly("repl-backlog-size 64mb", "aof-retention-size 3gb", "appendonly yes");
   }
 
   @Test
@@ -218,12 +240,14 @@ class WriteConfigTest {
     List<Report> masters = List.of(new Report("a"), new Report("b"));
     for (int i = 0; i < masters.size(); i++) {
       masters.get(i).figure("data_bytes", Sizing.GB);
-      masters.get(i).figure("retention_bytes", (3 + i) * Sizing.GB);
+      masters.get(i).figure("outage_write_bytes", (2 + i) * Sizing.GB);
     }
     Report cluster = Report.ofCluster("a", masters);
     cluster.next("server", "millrace.conf");
 
-    new RunningConfig(List.of(), false, List.of()).draft("a", Duration.ofHours(1), cluster).write(target(), cluster);
+    new RunningConfig(List.of(), false, List.of())
+        .draft("a", Duration.ofHours(1), cluster)
+        .write(target(), cluster);
 
     assertThat(directives()).containsExactly("aof-retention-size 4gb");
   }
@@ -237,7 +261,9 @@ class WriteConfigTest {
 
     Files.writeString(elsewhere, "mine");
     assertThat(convert("hz 20").status()).isEqualTo(1);
-    assertThatIOException().as("a file that appears during the check").isThrownBy(() -> convertValues());
+    assertThatIOException()
+        .as("a file that appears during the check")
+        .isThrownBy(() -> convertValues());
     assertThat(elsewhere).hasContent("mine");
   }
 

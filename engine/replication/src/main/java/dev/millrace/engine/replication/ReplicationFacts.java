@@ -1,8 +1,8 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.resync.BaseFirstTerms;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.core.SegmentInfo;
+import dev.millrace.aof.resync.BaseFirstTerms;
 import dev.millrace.aof.transfer.LinkCompression;
 import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.backlog.OffsetRange;

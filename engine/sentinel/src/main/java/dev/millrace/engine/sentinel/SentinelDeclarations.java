@@ -48,14 +48,18 @@ final class SentinelDeclarations {
     for (Command.Builder each : subcommands()) {
       container.subcommand(each.handledBy(handler));
     }
+    container.subcommand(
+        linearTime("candidates", 3, "7.0.0", "Returns whether each replica could be promoted.")
+            .arguments(MASTER)
+            .handledBy(handler));
+    container.subcommand(
+        linearTime("events", 2, "7.0.0", "Returns the last events, newest first.")
+            .handledBy(handler));
     return container;
   }
 
   private static Command.Builder[] subcommands() {
     return new Command.Builder[] {
-      linearTime("candidates", 3, "7.0.0", "Returns whether each replica could be promoted.")
-          .arguments(MASTER),
-      linearTime("events", 2, "7.0.0", "Returns the last events, newest first."),
       constantTime(
               "ckquorum",
               3,

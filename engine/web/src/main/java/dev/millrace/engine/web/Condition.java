@@ -70,10 +70,15 @@ enum Condition {
   VOTER_NOT_READY(Severity.WARNING, 1, "Start the other voters, and check the server log."),
   NOT_READY(Severity.WARNING, 5, "Send clients elsewhere until that has ended."),
   MEMORY_NEAR_LIMIT(
-      Severity.WARNING, 5, "Raise maxmemory, delete keys, or choose a maxmemory-policy that evicts."),
-  REJECTS_CONNECTIONS(Severity.WARNING, 0, "Raise maxclients, or find the clients that leak connections."),
+      Severity.WARNING,
+      5,
+      "Raise maxmemory, delete keys, or choose a maxmemory-policy that evicts."),
+  REJECTS_CONNECTIONS(
+      Severity.WARNING, 0, "Raise maxclients, or find the clients that leak connections."),
   CERTIFICATE_EXPIRING(
-      Severity.WARNING, 5, "Renew it, and load it with CONFIG SET. INFO server shows which kind it is."),
+      Severity.WARNING,
+      5,
+      "Renew it, and load it with CONFIG SET. INFO server shows which kind it is."),
   SNAPSHOT_FAILING(Severity.WARNING, 1, "Check the free space. The server log gives the cause."),
   AOF_IN_DOUBT(Severity.WARNING, 0, "Run millrace aof verify, which says what to do."),
   AOF_FILE_BAD(Severity.WARNING, 0, "Check the disk. The server log names the file."),
@@ -90,6 +95,7 @@ enum Condition {
       Severity.NOTE, 0, "Bring it back, or remove it with MILLRACE FORGET if it will not return."),
   INSTANCE_DOWN(
       Severity.NOTE, 0, "Start it. If it is gone for good, run SENTINEL RESET on each Sentinel."),
+  INSTANCE_BEHIND(Severity.NOTE, 0, "Unless it is delayed on purpose, see its own status page."),
   SENTINEL_TILT(Severity.NOTE, 0, "If this recurs, check its clock and its CPU quota.");
 
   /** From the most urgent. A note is not a fault, and has no alert. */

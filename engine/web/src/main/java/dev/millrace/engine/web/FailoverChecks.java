@@ -2,6 +2,7 @@ package dev.millrace.engine.web;
 
 import static dev.millrace.engine.web.Condition.CLUSTER_DOWN;
 import static dev.millrace.engine.web.Condition.COPIES_OUT_OF_SYNC;
+import static dev.millrace.engine.web.Condition.INSTANCE_BEHIND;
 import static dev.millrace.engine.web.Condition.INSTANCE_DOWN;
 import static dev.millrace.engine.web.Condition.NO_LEADER;
 import static dev.millrace.engine.web.Condition.NO_NODE_TO_SPARE;
@@ -13,13 +14,20 @@ import static dev.millrace.engine.web.Condition.SENTINEL_TILT;
 import static dev.millrace.engine.web.Condition.TWO_MASTERS;
 import static dev.millrace.engine.web.Condition.VOTER_NOT_READY;
 import static dev.millrace.engine.web.Wording.address;
+import static dev.millrace.engine.web.Wording.duration;
 import static dev.millrace.engine.web.Wording.sentence;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 
 /** Finds the conditions of Sentinels, a cluster and voters. */
 final class FailoverChecks {
+  /** The default of {@code replica-max-staleness}, which a replica does not report. */
+  private static final Duration BEHIND = Duration.ofSeconds(10);
+
+  private static final double UNBOUNDED_SECONDS = 1e9;
+
   private FailoverChecks() {}
 
   static void check(Facts facts, List<Finding> found) {
@@ -82,6 +90,20 @@ final class FailoverChecks {
     }
     noteDown("replica", monitored.candidates(), name, found);
     noteDown("Sentinel", monitored.peers(), name, found);
+    monitored.candidates().items().forEach(replica -> noteBehind(replica, name, found));
+  }
+
+  /** A Millrace replica reports the age of old data as the time without its link. */
+  private static void noteBehind(Reply replica, String master, List<Finding> found) {
+    double seconds = replica.get("master-link-down-time").decimal() / 1000;
+    if (MonitoredMaster.isUp(replica) && seconds > BEHIND.toSeconds()) {
+      // A replica whose data may be of any age reports the Unix time.
+      String age =
+          seconds > UNBOUNDED_SECONDS ? "of unknown age" : "up to " + duration(seconds) + " old";
+      String text =
+          "The data of the replica %s of %s is %s.".formatted(address(replica), master, age);
+      found.add(new Finding(INSTANCE_BEHIND, text).about(address(replica)));
+    }
   }
 
   private static void noteDown(String kind, Reply instances, String master, List<Finding> found) {

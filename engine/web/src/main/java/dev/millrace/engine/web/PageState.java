@@ -15,12 +15,7 @@ import java.util.function.Function;
  * @param events the reply to SENTINEL EVENTS
  * @param changes the reply to MILLRACE CONSENSUS CHANGES
  */
-record PageState(
-    Facts facts,
-    Reply log,
-    Reply resyncs,
-    Reply events,
-    Reply changes) {
+record PageState(Facts facts, Reply log, Reply resyncs, Reply events, Reply changes) {
   private static final int ROWS_MAX = 100;
   private static final int COMMANDS_MAX = 10;
   private static final String SERVER_FIELDS =
@@ -40,7 +35,8 @@ record PageState(
     InfoReply info = facts.info();
     Map<String, Object> state = new LinkedHashMap<>();
     state.put("server", select(info::text, SERVER_FIELDS));
-    state.put("verdict", verdict.entries(facts).stream().limit(ROWS_MAX).map(PageState::row).toList());
+    state.put(
+        "verdict", verdict.entries(facts).stream().limit(ROWS_MAX).map(PageState::row).toList());
     if (!log.entries().isEmpty()) {
       addData(state);
       state.put("history", history.points());
@@ -82,7 +78,9 @@ record PageState(
   private static Map<String, Object> row(MonitoredMaster monitored) {
     Map<String, Object> row =
         new LinkedHashMap<>(
-            select(field -> monitored.master().get(field).text(), "name ip port flags quorum failover-state"));
+            select(
+                field -> monitored.master().get(field).text(),
+                "name ip port flags quorum failover-state"));
     row.put(
         "replicas",
         replyRows(

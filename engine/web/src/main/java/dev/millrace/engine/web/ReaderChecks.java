@@ -22,6 +22,9 @@ final class ReaderChecks {
   private static final Duration TIME_LEFT_MIN = Duration.ofMinutes(15);
   private static final Duration RETENTION_MIN = Duration.ofHours(1);
 
+  /** A returning replica may reconnect, and is listed as absent meanwhile. */
+  private static final Duration RECONNECTION = Duration.ofSeconds(3);
+
   private ReaderChecks() {}
 
   static void check(Facts facts, List<Finding> found) {
@@ -113,7 +116,8 @@ final class ReaderChecks {
     return new Finding(
             isBelow(leftSeconds, TIME_LEFT_MIN) ? ABSENT_REPLICA_AT_RISK : REPLICA_ABSENT,
             away + outlook)
-        .about(name);
+        .about(name)
+        .expectedIf(isBelow(line.value("absent_seconds"), RECONNECTION));
   }
 
   /** INFO has -1 for a time without a limit. */

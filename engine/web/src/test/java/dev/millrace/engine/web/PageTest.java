@@ -3,6 +3,7 @@ package dev.millrace.engine.web;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.millrace.engine.testing.Browser;
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.ProcessPeer;
 import dev.millrace.engine.testing.Program;
@@ -59,7 +60,8 @@ class PageTest {
           .contains(">Bytes per minute, in your time zone<", ">10.0.0.7:6379 missed 3.")
           .doesNotContain(">no replica is online<", ">no fsyncs<", ">no samples yet<")
           .contains("<dt>keys</dt><dd>3,000</dd>")
-          .containsSubsequence("id=\"verdict\"", "10.0.0.7:6379 has been away", ">Replicas<", ">Activity<");
+          .containsSubsequence(
+              "id=\"verdict\"", "10.0.0.7:6379 has been away", ">Replicas<", ">Activity<");
       takeScreenshotsUnderLoad(master, address);
 
       addAbsentReplica(master, "<i>host</i>");
@@ -91,7 +93,8 @@ class PageTest {
   void aReplicaThatFallsBehindShouldTurnTheVerdictAndItsRowRed() {
     int http = ServerProcess.freePort();
     String address = "http://127.0.0.1:" + http + "/";
-    try (ProcessPeer master = LiveServer.startLean("--http-port", "" + http, "--replica-max-staleness", "1");
+    try (ProcessPeer master =
+            LiveServer.startLean("--http-port", "" + http, "--replica-max-staleness", "1");
         RespClient standby = RespClient.connect(master.port())) {
       assertThat(browse("--dump-dom", address)).contains("class=\"well\"", ">All is well<");
 
@@ -100,7 +103,8 @@ class PageTest {
       standby.text("PSYNC", master.infoField("replication", "master_replid"), master.offset() + 1);
       standby.send("REPLCONF", "ACK", master.offset());
       master.client().text("SET", "missed", "v".repeat(2_000_000));
-      await().until(() -> !master.infoField("replication", "slave0").matches(".*lag_seconds=[01],.*"));
+      await()
+          .until(() -> !master.infoField("replication", "slave0").matches(".*lag_seconds=[01],.*"));
 
       assertThat(browse("--dump-dom", address))
           .containsSubsequence(
@@ -109,36 +113,6 @@ class PageTest {
               "give it a faster link",
               "<tr class=\"bad\">",
               ">stale</td>");
-    }
-  }
-
-  @Test
-  void aSentinelShouldListItsServersAndEvents(@TempDir Path home) throws Exception {
-    int port = ServerProcess.freePort();
-    int http = ServerProcess.freePort();
-    try (ProcessPeer master = LiveServer.startLean();
-        ProcessPeer replica = LiveServer.startLean();
-        ProcessPeer standby = LiveServer.startLean("--replica-priority", "0")) {
-      for (ProcessPeer each : List.of(replica, standby)) {
-        each.client().text("REPLICAOF", "127.0.0.1", master.port());
-        await().until(() -> each.client().text("INFO").contains("link_status:up"));
-      }
-      String directives = "bind 127.0.0.1\nport %d\nhttp-port %d\ndir %s\nsentinel monitor <i>main 127.0.0.1 %d 1\n";
-      Path file = Files.writeString(home.resolve("sentinel.conf"), directives.formatted(port, http, home, master.port()));
-      List<String> command = new ArrayList<>(LiveServer.program());
-      command.addAll(List.of(file.toString(), "--sentinel"));
-      try (ServerProcess sentinel = new ServerProcess("sentinel", port, new ProcessBuilder(command), home.resolve("log"))) {
-        sentinel.awaitReady();
-        String address = "http://127.0.0.1:" + http + "/";
-
-        await()
-            .atMost(Duration.ofMinutes(1))
-            .untilAsserted(() ->
-                assertThat(browse("--dump-dom", address))
-                    .contains(">All is well<", "<h2>&lt;i&gt;main</h2>", ">+slave</td>")
-                    .contains("promoted\">yes<", "promoted\">no: it reports priority 0")
-                    .doesNotContain("<i>"));
-      }
     }
   }
 
@@ -219,26 +193,6 @@ class PageTest {
   }
 
   private String browse(String... arguments) {
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                Program.require("chromium").toString(),
-                "--headless",
-                "--disable-gpu",
-                "--disable-quic",
-                "--no-first-run",
-                "--disable-background-networking",
-                "--disable-component-update",
-                "--disable-sync",
-                "--hide-scrollbars",
-                "--window-size=1100,1720",
-                "--virtual-time-budget=3000",
-                "--user-data-dir=" + profile));
-    if (System.getProperty("user.name").equals("root")) {
-      // Chromium does not start as root without this flag.
-      command.add("--no-sandbox");
-    }
-    command.addAll(List.of(arguments));
-    return Program.run(profile, command.toArray(String[]::new)).outputOfSuccess();
+    return Browser.run(profile, arguments);
   }
 }

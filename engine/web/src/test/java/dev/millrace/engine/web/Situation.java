@@ -36,7 +36,8 @@ record Situation(String fields, Set<Condition> faults) {
       MASTER
           + "absent_replica0:ip=::1,port=1,state=resumable,offset=5,absent_seconds=9,missed_bytes=7,"
           + "left_bytes=3,left_seconds=-1,setting=aof-retention-size";
-  static final String SENTINEL = "unwritable:Sentinel sentinel_masters:1 flags:master promotable:1 ";
+  static final String SENTINEL =
+      "unwritable:Sentinel sentinel_masters:1 flags:master promotable:1 behind:0 ";
 
   static Situation of(String fields, Condition... faults) {
     return new Situation(fields, Set.of(faults));
@@ -70,7 +71,9 @@ record Situation(String fields, Set<Condition> faults) {
             + " +second-master +"
             + info.text("second");
     Reply replicas =
-        reply("*1 %4 +ip +b +port +1 +flags +slave +promotable +" + info.text("promotable"));
+        reply(
+            "*1 %%5 +ip +b +port +1 +flags +slave +promotable +%s +master-link-down-time +%s"
+                .formatted(info.text("promotable"), info.text("behind")));
     Reply quorum = reply(info.has("noquorum") ? "-NOQUORUM" : "+OK");
     return new MonitoredMaster(reply(master), replicas, reply("*0"), quorum, replicas);
   }

@@ -29,7 +29,8 @@ class VerdictOfAReturnTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aReturnThatGoesWellIsNeverAFault(boolean restarts) {
-    SimulatedServer master = SimulatedServer.start("repl-backlog-size 16kb", "aof-segment-size 64kb");
+    SimulatedServer master =
+        SimulatedServer.start("repl-backlog-size 16kb", "aof-segment-size 64kb");
     SimulatedServer replica = SimulatedServer.start("repl-skip-replay always");
     replica.follow(master);
     write(master, 1);
@@ -61,7 +62,8 @@ class VerdictOfAReturnTest {
     }
 
     assertThat(hasEnded).isTrue();
-    assertThat(notes).contains("master step 1", "master step 2", "replica step 1", "replica step 2");
+    assertThat(notes)
+        .contains("master step 1", "master step 2", "replica step 1", "replica step 2");
   }
 
   private void write(SimulatedServer master, int count) {
@@ -74,7 +76,8 @@ class VerdictOfAReturnTest {
 
   /** Fails on a fault, and returns whether the return is over. */
   private boolean watch(String name, SimulatedServer server, Verdict verdict, long millis) {
-    InfoReply info = InfoReply.parse(server.client().text("INFO", "stats", "persistence", "replication"));
+    InfoReply info =
+        InfoReply.parse(server.client().text("INFO", "stats", "persistence", "replication"));
     Optional<String> unready = Readiness.checkFields(info);
     Facts facts = new Facts(millis, info, new InfoReply(Map.of()), unready, unready, 10, List.of());
     verdict.sample(facts);
@@ -82,8 +85,8 @@ class VerdictOfAReturnTest {
     assertThat(entries)
         .as("the %s after %d ms: %s", name, millis, info)
         .allMatch(entry -> entry.severity() == Severity.NOTE);
-    entries.forEach(entry ->
-        notes.add(name + entry.finding().text().replaceFirst(".*( step \\d).*", "$1")));
+    entries.forEach(
+        entry -> notes.add(name + entry.finding().text().replaceFirst(".*( step \\d).*", "$1")));
     return entries.stream()
         .allMatch(entry -> entry.finding().condition() == Condition.RETENTION_TOO_SHORT);
   }

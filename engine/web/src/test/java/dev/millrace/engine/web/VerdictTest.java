@@ -203,10 +203,14 @@ class VerdictTest {
             .results()
             // A server that is down serves no verdict; its page says that it cannot refresh.
             .filter(rule -> !rule.group(1).equals("MillraceDown"))
-            .map(rule -> rule.group(1) + " " + rule.group(3) + " " + Objects.toString(rule.group(2), "0"))
+            .map(rule ->
+                rule.group(1) + " " + rule.group(3) + " " + Objects.toString(rule.group(2), "0"))
             .toList();
 
-    assertThat(faults().map(each -> each.alert() + " " + each.severity.label() + " " + each.alertDelay.toMinutes()))
+    assertThat(
+            faults()
+                .map(each ->
+                    each.alert() + " " + each.severity.label() + " " + each.alertDelay.toMinutes()))
         .containsExactlyInAnyOrderElementsOf(alerts);
   }
 
@@ -262,13 +266,23 @@ class VerdictTest {
     values.forEach((name, samples) -> series.add(Map.of("series", name, "values", samples)));
     Object firing =
         Map.of(
-            "expr", "count by (alertname) (ALERTS{alertstate=\"firing\"})",
-            "eval_time", MINUTES + "m",
+            "expr",
+            "count by (alertname) (ALERTS{alertstate=\"firing\"})",
+            "eval_time",
+            MINUTES + "m",
             "exp_samples",
             situation.faults().stream()
                 .map(each -> Map.of("labels", "{alertname=\"" + each.alert() + "\"}", "value", 1))
                 .toList());
-    return Map.of("name", situation.fields(), "interval", "1m", "input_series", series, "promql_expr_test", List.of(firing));
+    return Map.of(
+        "name",
+        situation.fields(),
+        "interval",
+        "1m",
+        "input_series",
+        series,
+        "promql_expr_test",
+        List.of(firing));
   }
 
   @Test
@@ -283,11 +297,31 @@ class VerdictTest {
   }
 
   @Test
+  void aSentinelNotesAReplicaThatIsBehind() {
+    assertThat(entries(SENTINEL + "behind:10000", 0)).isEmpty();
+    assertThat(entries(SENTINEL + "behind:21000", 0))
+        .extracting(Verdict.Entry::severity, entry -> entry.finding().text())
+        .containsExactly(
+            tuple(Severity.NOTE, "The data of the replica b:1 of main is up to 21 s old."));
+  }
+
+  @Test
+  void aReplicaAtRiskThatReconnectsAtOnceIsNoFault() {
+    assertThat(entries(ABSENT + ",left_seconds=60,absent_seconds=0", 0))
+        .extracting(Verdict.Entry::severity)
+        .containsExactly(Severity.NOTE);
+  }
+
+  @Test
   void whatPassesByItselfIsANoteUntilItsAlertWouldFire() {
     String fields = MASTER + "log_retention_seconds:60";
 
-    assertThat(entries(fields, 14)).extracting(Verdict.Entry::severity).containsExactly(Severity.NOTE);
-    assertThat(entries(fields, 15)).extracting(Verdict.Entry::severity).containsExactly(Severity.WARNING);
+    assertThat(entries(fields, 14))
+        .extracting(Verdict.Entry::severity)
+        .containsExactly(Severity.NOTE);
+    assertThat(entries(fields, 15))
+        .extracting(Verdict.Entry::severity)
+        .containsExactly(Severity.WARNING);
   }
 
   @Test

@@ -91,7 +91,9 @@ final class ReplicaChoice {
     long report = master.isDown ? ping : clock.period(Period.INFO) * MAX_MISSED_REPORTS;
     if (replica.isUnrelatedReplica()) {
       return "its data is not from this master";
-    } else if (replica.isDown || replica.link.isBroken() || clock.since(replica.link.availableAt) > ping) {
+    } else if (replica.isDown
+        || replica.link.isBroken()
+        || clock.since(replica.link.availableAt) > ping) {
       return "it is down, or this Sentinel cannot reach it";
     } else if (replica.report.following().priority() == 0) {
       return "it reports priority 0: that is its replica-priority, or it is delayed or lacks data";

@@ -21,7 +21,8 @@ class CandidatesAndEventsTest {
 
   @Test
   void eachReplicaIsListedWithWhatPreventsItsPromotion() {
-    FakeWorld world = FakeWorld.watching("monitor m 10.0.0.1 6379 2", "down-after-milliseconds m 3000");
+    FakeWorld world =
+        FakeWorld.watching("monitor m 10.0.0.1 6379 2", "down-after-milliseconds m 3000");
     FakeServer master = world.server("10.0.0.1", 6379);
     world.server("10.0.0.2", 6379).follow(master).extraInfo = "replica_announced:0\r\n";
     world.server("10.0.0.3", 6379).follow(master).extraInfo = "slave_priority:0\r\n";
