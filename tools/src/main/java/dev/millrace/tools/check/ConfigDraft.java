@@ -140,7 +140,8 @@ final class ConfigDraft {
     } catch (IOException e) {
       throw new IOException("cannot write " + file + ": " + FileErrors.cause(e), e);
     }
-    report.add(Section.WRITTEN, "file", file + " has the configuration; only its owner can read it");
+    report.add(
+        Section.WRITTEN, "file", file + " has the configuration; only its owner can read it");
     changes.forEach((change, names) -> {
       if (change != Change.REFUSED) {
         report.list(Section.WRITTEN, change.label, "see the comments on", names);
