@@ -3,6 +3,7 @@ package dev.millrace.engine.web;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.millrace.engine.testing.Browser;
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.ProcessPeer;
 import dev.millrace.engine.testing.Program;
@@ -12,7 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -58,7 +58,9 @@ class PageTest {
           .contains("<td class=\"number\" data-heading=\"calls\">3,000</td>", " min ago")
           .contains(">Bytes per minute, in your time zone<", ">10.0.0.7:6379 missed 3.")
           .doesNotContain(">no replica is online<", ">no fsyncs<", ">no samples yet<")
-          .contains("<dt>keys</dt><dd>3,000</dd>", "<span id=\"trouble\" role=\"status\"></span>");
+          .contains("<dt>keys</dt><dd>3,000</dd>")
+          .containsSubsequence(
+              "id=\"verdict\"", "10.0.0.7:6379 has been away", ">Replicas<", ">Activity<");
       takeScreenshotsUnderLoad(master, address);
 
       addAbsentReplica(master, "<i>host</i>");
@@ -81,7 +83,35 @@ class PageTest {
       await().until(() -> replica.infoNumber("replication", "master_data_stale") == 1);
 
       assertThat(browse("--dump-dom", "http://127.0.0.1:" + http + "/"))
-          .contains(">stale replica of 127.0.0.1:");
+          .contains(">stale replica of 127.0.0.1:", "id=\"verdict\" class=\"fault\"")
+          .contains("has no link to its master", "Check the master, the network and masterauth");
+    }
+  }
+
+  @Test
+  void aReplicaThatFallsBehindShouldTurnTheVerdictAndItsRowRed() {
+    int http = ServerProcess.freePort();
+    String address = "http://127.0.0.1:" + http + "/";
+    try (ProcessPeer master =
+            LiveServer.startLean("--http-port", "" + http, "--replica-max-staleness", "1");
+        RespClient standby = RespClient.connect(master.port())) {
+      assertThat(browse("--dump-dom", address)).contains("class=\"well\"", ">All is well<");
+
+      master.client().text("SET", "received", "v");
+      standby.text("REPLCONF", "ip-address", "10.0.0.7", "listening-port", 6379);
+      standby.text("PSYNC", master.infoField("replication", "master_replid"), master.offset() + 1);
+      standby.send("REPLCONF", "ACK", master.offset());
+      master.client().text("SET", "missed", "v".repeat(2_000_000));
+      await()
+          .until(() -> !master.infoField("replication", "slave0").matches(".*lag_seconds=[01],.*"));
+
+      assertThat(browse("--dump-dom", address))
+          .containsSubsequence(
+              "class=\"fault\"",
+              "The replica 10.0.0.7:6379 is 2 MB and ",
+              "give it a faster link",
+              "<tr class=\"bad\">",
+              ">stale</td>");
     }
   }
 
@@ -162,26 +192,6 @@ class PageTest {
   }
 
   private String browse(String... arguments) {
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                Program.require("chromium").toString(),
-                "--headless",
-                "--disable-gpu",
-                "--disable-quic",
-                "--no-first-run",
-                "--disable-background-networking",
-                "--disable-component-update",
-                "--disable-sync",
-                "--hide-scrollbars",
-                "--window-size=1100,1720",
-                "--virtual-time-budget=3000",
-                "--user-data-dir=" + profile));
-    if (System.getProperty("user.name").equals("root")) {
-      // Chromium does not start as root without this flag.
-      command.add("--no-sandbox");
-    }
-    command.addAll(List.of(arguments));
-    return Program.run(profile, command.toArray(String[]::new)).outputOfSuccess();
+    return Browser.run(profile, arguments);
   }
 }
