@@ -101,9 +101,8 @@ final class ReturnMap {
   }
 
   private List<String> columns(Contender server) {
-    return lineup.runsPeer(server)
-        ? List.of(CURRENT, SENT)
-        : List.of(CURRENT, COMPLETE, "by", SENT);
+    // Redis 8 does not count the bytes of a diskless full sync.
+    return lineup.runsPeer(server) ? List.of(CURRENT) : List.of(CURRENT, COMPLETE, "by", SENT);
   }
 
   private String row(Cell cell) {
