@@ -121,6 +121,11 @@ public final class CommandChoice {
       return Arrays.copyOf(pattern, length);
     }
 
+    /** Matches the keys that KEY stands for. */
+    public KeySelection.Filter filter() {
+      return filter;
+    }
+
     /** A cheap check, which rules out most of the commands that {@link #matches} would. */
     boolean mayMatch(StreamCursor command) {
       for (int index = 1; index < command.count(); index++) {

@@ -5,6 +5,7 @@ import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.DirectoryBranch;
+import dev.millrace.tools.aof.Location;
 import dev.millrace.tools.aof.Moment;
 import dev.millrace.tools.aof.RestoreTime;
 import dev.millrace.tools.aof.ShardList;
@@ -98,8 +99,9 @@ public final class Period {
 
   /** Like {@link #rangesIn}, but throws if the source may lack any command of the period. */
   public List<StreamRange> wholeRangesIn(
-      List<Timeline> timelines, List<ShardList.Shard> shards, Consumer<String> notes)
+      List<Timeline> timelines, Location location, Consumer<String> notes)
       throws IOException {
+    List<ShardList.Shard> shards = location.shards();
     Bounds bounds = boundsIn(timelines);
     List<StreamRange> ranges = rangesIn(timelines, bounds, notes, Holes.FAIL);
     for (StreamRange range : ranges) {
@@ -122,7 +124,31 @@ public final class Period {
         requireEnd(timeline.newest(), bounds.last);
       }
     }
+    for (ShardList.Shard shard : shards) {
+      if (shard.isGone()) {
+        requireEndOfGone(shard, timelines, location, bounds);
+      }
+    }
     return ranges;
+  }
+
+  /** A shard's backup may have stopped long before the shard left the cluster, or never begun. */
+  private static void requireEndOfGone(
+      ShardList.Shard shard, List<Timeline> timelines, Location location, Bounds bounds)
+      throws IOException {
+    long endMillis = shard.absentUntil();
+    for (Timeline timeline : timelines) {
+      if (timeline.name().equals(shard.name())) {
+        endMillis = Timeline.latestMillis(timeline.branches());
+      }
+    }
+    if (shard.goneSince() - endMillis > location.lagMax().toMillis()
+        && (bounds.first.kind != Kind.TIME || bounds.first.value < shard.goneSince())
+        && (bounds.last.kind != Kind.TIME || bounds.last.value > endMillis)) {
+      throw new IOException(
+          "the period may have commands that the backup lacks, because %s was not backed up from %s until it left the cluster at %s. Choose a period outside that, or give one shard's subdirectory at a time"
+              .formatted(shard.name(), Moment.of(endMillis), Moment.of(shard.goneSince())));
+    }
   }
 
   private static void requireStarts(Timeline timeline, Bounds bounds) throws IOException {
@@ -146,11 +172,18 @@ public final class Period {
 
   private static void requireEnd(Branch newest, Bound last) throws IOException {
     if (last.kind == Kind.TIME ? !newest.times().reaches(last.value) : last.value > newest.end()) {
+      TimeMark end = newest.times().lastUpTo(newest.end());
       throw new IOException(
-          "the period may have commands that %s lacks, because it ends at offset %d (%s). Wait until it has caught up, or choose an earlier end"
-              .formatted(newest.address(), newest.end(), Moment.of(newest.times().latestMillis())));
+          "the period may have commands that %s lacks, because it ends at offset %d (%s). Wait until it has caught up, or update the backup. If the job had ended by then, give %s"
+              .formatted(
+                  newest.address(),
+                  newest.end(),
+                  Moment.of(newest.times().latestMillis()),
+                  last.kind == Kind.TIME && end != null
+                      ? "--to @" + end.millis()
+                      : "--to-offset " + newest.end()));
     }
-    if (last.kind == Kind.TIME && last.value / 1000 > System.currentTimeMillis() / 1000) {
+    if (last.kind == Kind.TIME && last.value > System.currentTimeMillis()) {
       throw new IOException("--to is in the future, so the period may get more commands");
     }
   }

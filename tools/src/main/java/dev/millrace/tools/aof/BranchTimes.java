@@ -250,7 +250,7 @@ public final class BranchTimes {
     if (before == null) {
       throw new IOException("the AOF has no timestamps; restore to an offset");
     }
-    if (!reaches(millis, before, isNewest)) {
+    if (millis / 1000 > before.millis() / 1000 && !(isNewest && hasNoLaterWrites(before))) {
       throw new IOException(
           Moment.of(millis)
               + (isNewest ? " is after the end of the backup" : " is in a gap of the backup")
@@ -268,20 +268,18 @@ public final class BranchTimes {
     return before;
   }
 
-  /** Whether a newest branch has all writes up to this time. */
+  /** Whether a newest branch has all writes up to this millisecond. */
   public boolean reaches(long millis) throws IOException {
     TimeMark last = lastUpTo(branch.end());
-    return last != null && reaches(millis, last, true);
+    return last != null && (millis <= last.millis() || hasNoLaterWrites(last));
   }
 
-  private boolean reaches(long millis, TimeMark last, boolean isNewest) {
+  private boolean hasNoLaterWrites(TimeMark last) {
     // In a master's own AOF, a time after the last timestamp just means that nothing was written
     // since. A backup or a replica, however, may lack later writes.
-    return millis / 1000 <= last.millis() / 1000
-        || (isNewest
-            && branch.kind() == Branch.Kind.AOF
-            && last.origin() == TimeMark.Origin.MASTER
-            && branch.missingEnd().isEmpty());
+    return branch.kind() == Branch.Kind.AOF
+        && last.origin() == TimeMark.Origin.MASTER
+        && branch.missingEnd().isEmpty();
   }
 
   /** A pause that ends in a time of receipt may have been one of the link, not of the writes. */
@@ -349,7 +347,7 @@ public final class BranchTimes {
     }
   }
 
-  private static boolean isLate(TimeMark mark) {
+  static boolean isLate(TimeMark mark) {
     return mark.origin() == TimeMark.Origin.LATE_RECEIPT;
   }
 

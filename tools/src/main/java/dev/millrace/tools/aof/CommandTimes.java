@@ -17,6 +17,9 @@ public final class CommandTimes {
   private @Nullable TimeMark before;
   private @Nullable TimeMark after;
 
+  /** The last mark up to {@link #before} that dates its writes. */
+  private @Nullable TimeMark timely;
+
   /** Prepares for the commands from an offset on. */
   public CommandTimes(Branch branch, long from) throws IOException {
     after = branch.times().lastUpTo(from);
@@ -33,12 +36,16 @@ public final class CommandTimes {
   public boolean isFrom(long end, long millis) {
     TimeMark mark = markOf(end);
     TimeMark known = mark == null ? after : isWithinASecond(mark) ? mark : before;
+    if (known != null && BranchTimes.isLate(known)) {
+      known = timely;
+    }
     return known != null && known.millis() >= millis;
   }
 
   private @Nullable TimeMark markOf(long end) {
     while ((after == null || after.offset() < end) && marks.hasNext()) {
       before = after;
+      timely = before == null || BranchTimes.isLate(before) ? timely : before;
       after = marks.next();
     }
     return after == null || after.offset() < end ? null : after;

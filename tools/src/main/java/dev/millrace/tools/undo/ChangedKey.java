@@ -36,8 +36,17 @@ final class ChangedKey {
   /** Null if the key did not exist, or has expired since. */
   @Nullable KeyValue after;
 
+  /** Whether KEY matches it, or the job moved data between it and such a key. */
+  boolean isChosen;
+
+  /** Where the SWAPDBs after the job have left it. */
+  int currentDatabase;
+
   /** Whether the source has a DEL of it after the job. */
   boolean wasDeletedLater;
+
+  /** Whether it may have gone to another shard. A stock server replicates that as a plain DEL. */
+  boolean mayHaveMigrated;
 
   /** Whether the source has a RESTORE of {@link #before} after the job. */
   boolean wasRestoredLater;
@@ -52,10 +61,15 @@ final class ChangedKey {
 
   ChangedKey(int database, byte[] name, int slot, JobStream stream, long firstUnit) {
     this.database = database;
+    this.currentDatabase = database;
     this.name = name;
     this.slot = slot;
     this.stream = stream;
     this.firstUnit = firstUnit;
+  }
+
+  boolean isSwapped() {
+    return currentDatabase != database;
   }
 
   @Nullable Conflict conflict() {
@@ -87,6 +101,8 @@ final class ChangedKey {
 
   /** To put the receiver back would destroy the data that this key does not get back. */
   void passConflictTo(ChangedKey receiver) {
-    receiver.add(new Conflict(Conflict.Kind.RECEIVED, "'" + KeyText.of(name) + "'"));
+    if (conflict != null) {
+      receiver.add(conflict.passedOnBy(KeyText.of(name)));
+    }
   }
 }

@@ -1,13 +1,14 @@
 package dev.millrace.tools.undo;
 
-import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.offline.StreamChanges.Change;
+import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChangedKeys {
   private final Map<Integer, Map<ByteBuffer, ChangedKey>> byDatabase = new TreeMap<>();
+  private boolean hasSwaps;
 
   /**
    * Notes that a unit of a stream changes a key. Returns null if another stream has changed it too,
@@ -40,16 +42,32 @@ final class ChangedKeys {
     return byDatabase.getOrDefault(database, Map.of()).get(ByteBuffer.wrap(name));
   }
 
-  @Nullable ChangedKey find(int database, long address, int length) {
-    return find(database, Memory.bytes(address, length));
+  /** Passes on the keys of this name whose {@link ChangedKey#currentDatabase} is this one. */
+  void forEachNowIn(int database, byte[] name, Consumer<ChangedKey> action) {
+    for (int home : hasSwaps ? byDatabase.keySet() : Set.of(database)) {
+      ChangedKey key = find(home, name);
+      if (key != null && key.currentDatabase == database) {
+        action.accept(key);
+      }
+    }
   }
 
-  Set<Integer> databases() {
-    return byDatabase.keySet();
+  /** Passes on the keys that a flush or a swap changes. */
+  void forEachChangedBy(Change change, Consumer<ChangedKey> action) throws IOException {
+    for (Map.Entry<Integer, Map<ByteBuffer, ChangedKey>> home : byDatabase.entrySet()) {
+      if (hasSwaps || change.changesAllOf(home.getKey())) {
+        for (ChangedKey key : home.getValue().values()) {
+          if (change.changesAllOf(key.currentDatabase)) {
+            action.accept(key);
+          }
+        }
+      }
+    }
   }
 
-  Collection<ChangedKey> in(int database) {
-    return byDatabase.getOrDefault(database, Map.of()).values();
+  void follow(Change swap, ChangedKey key) {
+    key.currentDatabase = swap.swapPartnerOf(key.currentDatabase);
+    hasSwaps = true;
   }
 
   List<ChangedKey> all() {

@@ -1,6 +1,7 @@
 package dev.millrace.tools.undo;
 
 import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.offline.KeySelection;
 import dev.millrace.engine.offline.PayloadComparison;
 import dev.millrace.engine.offline.StreamChanges;
@@ -75,7 +76,8 @@ final class ConflictSearch implements StreamChanges.Visitor {
     written.clear();
     change.forEachKey(collect);
     if (change.namesNoKeys()) {
-      collectWholeDatabases(change);
+      job.keys.forEachChangedBy(change, written::add);
+      written.removeIf(key -> !key.stream.isOfSameShard(stream));
     }
     if (written.isEmpty()) {
       return;
@@ -84,31 +86,32 @@ final class ConflictSearch implements StreamChanges.Visitor {
     for (ChangedKey key : written) {
       judge(key, change, isSelected);
     }
-    if (isSelected && change.isMove() && written.getFirst() != written.getLast()) {
-      noteMove(written.getFirst(), written.getLast());
+    if (isSelected && change.isMove()) {
+      written.removeIf(ChangedKey::isSwapped);
+      if (written.size() > 1 && written.getFirst() != written.getLast()) {
+        noteMove(written.getFirst(), written.getLast());
+      }
+    }
+  }
+
+  @Override
+  public void visitImport(Change change) throws IOException {
+    if (change.offset() >= range.from()) {
+      written.clear();
+      change.forEachKey(collect);
+      written.forEach(key -> key.mayHaveMigrated = true);
     }
   }
 
   private void collect(int database, long address, int length) {
-    ChangedKey key =
-        names.matches(address, length) ? job.keys.find(database, address, length) : null;
-    if (key != null) {
-      written.add(key);
-    }
-  }
-
-  private void collectWholeDatabases(Change change) throws IOException {
-    for (int database : job.keys.databases()) {
-      if (change.changesAllOf(database)) {
-        job.keys.in(database).stream()
-            .filter(key -> key.stream.isOfSameShard(stream))
-            .forEach(written::add);
-      }
+    if (names.matches(address, length)) {
+      job.keys.forEachNowIn(database, Memory.bytes(address, length), written::add);
     }
   }
 
   private void judge(ChangedKey key, Change change, boolean isSelected) throws IOException {
     if (key.stream != stream) {
+      key.mayHaveMigrated |= !key.stream.isOfSameShard(stream);
       if (!key.stream.continues(stream)) {
         noteOtherWrite(key, change, stream.continues(key.stream));
       }
@@ -116,7 +119,7 @@ final class ConflictSearch implements StreamChanges.Visitor {
       return;
     } else if (isExpiry(key, change)) {
       key.after = null;
-    } else if (!isSelected) {
+    } else if (!isSelected || key.isSwapped()) {
       noteOtherWrite(key, change, change.offset() >= key.lastEnd);
     } else if (change.unit() > key.firstUnit && !job.repeatsKeys) {
       note(key, Conflict.Kind.REPEATED, change);
@@ -139,8 +142,15 @@ final class ConflictSearch implements StreamChanges.Visitor {
 
   private void noteOtherWrite(ChangedKey key, Change change, boolean isAfterJob)
       throws IOException {
+    if (isAfterJob && change.offset() >= stream.lostFrom) {
+      return;
+    }
+    if (isAfterJob && change.name().equals("swapdb")) {
+      job.keys.follow(change, key);
+      return;
+    }
     note(key, Conflict.Kind.WRITTEN, change);
-    if (isAfterJob) {
+    if (isAfterJob && !stream.wasReplaced) {
       key.wasDeletedLater |= change.isDeletion();
       key.wasRestoredLater |= change.name().equals("restore") && putsBack(key, change.request());
     }
@@ -164,8 +174,6 @@ final class ConflictSearch implements StreamChanges.Visitor {
   private static void noteMove(ChangedKey giver, ChangedKey receiver) {
     giver.addReceiver(receiver);
     // The job may have carried another client's write along.
-    if (giver.conflict() != null) {
-      giver.passConflictTo(receiver);
-    }
+    giver.passConflictTo(receiver);
   }
 }

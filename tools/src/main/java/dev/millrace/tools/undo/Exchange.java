@@ -31,7 +31,9 @@ final class Exchange {
     private final String reply;
 
     Refusal(Address server, ChangedKey key, String reply) {
-      super(TargetServers.refusal(server, key.name, reply));
+      super(
+          TargetServers.refusal(server, key.name, reply)
+              + (reply.startsWith("OOM") ? " Raise its maxmemory" : ""));
       this.server = server;
       this.reply = reply;
     }
@@ -118,7 +120,10 @@ final class Exchange {
     throw new IOException(address + " sent an unexpected reply to TIME");
   }
 
-  /** Writes the keys. Returns false, and writes none, if a watched key has changed. */
+  /**
+   * Writes the keys. One whose value the server refuses becomes a conflict. Returns false, and
+   * writes none, if a watched key has changed.
+   */
   boolean write(List<ChangedKey> keys) throws IOException {
     // ASKING holds for the whole transaction.
     send(bytes("MULTI"));
@@ -143,7 +148,12 @@ final class Exchange {
     Reply result = next(keys.getFirst());
     if (result instanceof Reply.Items(List<Reply> replies)) {
       for (int i = 0; i < replies.size(); i++) {
-        check(keys.get(i), replies.get(i));
+        if (replies.get(i) instanceof Reply.Failure(String error)) {
+          ChangedKey key = keys.get(i);
+          String reason = TargetServers.refusal(address, key.name, error);
+          key.add(new Conflict(Conflict.Kind.REFUSED, reason));
+          key.outcome = Outcome.CONFLICT;
+        }
       }
     }
     requireNoRefusal();
@@ -182,14 +192,10 @@ final class Exchange {
 
   private Reply next(ChangedKey key) throws IOException {
     Reply reply = server.next();
-    check(key, reply);
-    return reply;
-  }
-
-  private void check(ChangedKey key, Reply reply) {
     if (refusal == null && reply instanceof Reply.Failure(String text)) {
       refusal = new Refusal(address, key, text);
     }
+    return reply;
   }
 
   private void requireNoRefusal() throws Refusal {

@@ -38,6 +38,14 @@ final class Job {
     this.matcher = matcher;
     this.streams = periods.stream().map(JobStream::new).toList();
     this.repeatsKeys = repeatsKeys;
+    for (JobStream stream : streams) {
+      streams.stream().filter(later -> later.continues(stream)).forEach(stream::noteSuccessor);
+    }
+  }
+
+  /** Matches the keys that KEY stands for. */
+  KeySelection.Filter chosenKeys() {
+    return matcher.filter();
   }
 
   boolean selects(JobStream stream, Change change) throws IOException {
@@ -128,6 +136,11 @@ final class Job {
         if (!rest.isEmpty()) {
           new ConflictSearch(this, stream, rest, names, values).run(commands);
         }
+      }
+    }
+    for (ChangedKey key : keys.all()) {
+      if (key.isSwapped()) {
+        key.add(new Conflict(Conflict.Kind.SWAPPED, Integer.toString(key.currentDatabase)));
       }
     }
   }

@@ -86,6 +86,7 @@ final class JobReplay {
               job.keys.changedIn(
                   stream, flush.unit(), found.database(), found.name(), found.slot());
           if (key != null) {
+            key.isChosen |= found.isIn(job.chosenKeys());
             copyBefore(key, flush.unit(), found);
           }
         };
@@ -107,16 +108,14 @@ final class JobReplay {
       if (flush.database() < 0
           ? job.choice.includesDatabase(database)
           : flush.database() == database) {
-        try (KeySelection.Filter chosen = job.choice.keys().new Filter()) {
-          keys.forEach(
-              database,
-              key -> {
-                if (!key.isCopyMark()
-                    && (key.isIn(chosen) || job.keys.find(database, key.name()) != null)) {
-                  reader.accept(key);
-                }
-              });
-        }
+        keys.forEach(
+            database,
+            key -> {
+              if (!key.isCopyMark()
+                  && (key.isIn(job.chosenKeys()) || job.keys.find(database, key.name()) != null)) {
+                reader.accept(key);
+              }
+            });
       }
     }
   }

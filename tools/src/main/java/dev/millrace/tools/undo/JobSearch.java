@@ -79,6 +79,7 @@ final class JobSearch implements StreamChanges.Visitor {
     int slot = SlotHashing.slot(address, length);
     ChangedKey key = job.keys.changedIn(stream, change.unit(), database, name, slot);
     if (key != null) {
+      key.isChosen |= change.isMove() || job.chosenKeys().matches(address, length);
       key.lastEnd = change.end();
       key.lastDeletion = ConflictSearch.mayBeExpiry(change) ? change.offset() : -1;
     }

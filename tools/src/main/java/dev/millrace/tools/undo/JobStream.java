@@ -32,8 +32,21 @@ final class JobStream {
 
   long end;
 
+  /** The offset at which a later branch diverged. The master has lost the writes from there on. */
+  long lostFrom = Long.MAX_VALUE;
+
+  /** Whether a later branch began with a full sync, so that any write may have been lost. */
+  boolean wasReplaced;
+
   JobStream(StreamRange period) {
     this.period = period;
+  }
+
+  /** Takes note of the later branches of the same shard, oldest first. */
+  void noteSuccessor(JobStream later) {
+    long divergence = later.branch().divergenceOffset();
+    wasReplaced |= divergence == 0;
+    lostFrom = wasReplaced ? lostFrom : Math.min(lostFrom, divergence);
   }
 
   Branch branch() {

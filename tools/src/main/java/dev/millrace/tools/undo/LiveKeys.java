@@ -44,6 +44,10 @@ final class LiveKeys implements Undo.Target {
     isCluster = servers.connection(node).info("cluster").text("cluster_enabled").equals("1");
   }
 
+  boolean isCluster() {
+    return isCluster;
+  }
+
   @Override
   public void settle(List<ChangedKey> keys, boolean writes, Work work) throws IOException {
     List<ChangedKey> sorted = new ArrayList<>(keys);

@@ -26,7 +26,9 @@ record Undo(boolean overwrites) {
     try (Work work = Work.begin(writes ? "undoing" : "comparing the keys", keys.size())) {
       List<ChangedKey> ready = keys.stream().filter(key -> key.givers == 0).toList();
       while (!ready.isEmpty()) {
-        target.settle(ready, writes, work);
+        // Deletions come first, because a server at its maxmemory refuses every RESTORE.
+        target.settle(ready.stream().filter(key -> key.before == null).toList(), writes, work);
+        target.settle(ready.stream().filter(key -> key.before != null).toList(), writes, work);
         ready = released(ready);
       }
       // Keys that exchanged data have no such order, so all are compared before any is written.
@@ -70,7 +72,12 @@ record Undo(boolean overwrites) {
 
   /** Whether a write to this key must fail if its live value changes after it was read. */
   boolean needsWatch(ChangedKey key) {
-    return !overwrites && key.conflict() == null;
+    return !mayOverwrite(key) && key.conflict() == null;
+  }
+
+  /** A command may name keys that the operator has not asked for. */
+  private boolean mayOverwrite(ChangedKey key) {
+    return overwrites && key.isChosen;
   }
 
   /** Decides on a key, and notes a conflict that only its live value shows. */
@@ -83,17 +90,18 @@ record Undo(boolean overwrites) {
       return Outcome.NOTHING_TO_DO;
     }
     boolean isAsAfter = live.isAsAfter(key, nowMillis);
-    if (shouldExist ? key.wasRestoredLater : key.wasDeletedLater) {
+    if (shouldExist ? key.wasRestoredLater : key.wasDeletedLater && !key.mayHaveMigrated) {
       // It was put back, as by an interrupted run, so the writes since then owe nothing to the job.
       if (!isAsAfter) {
         return Outcome.NOTHING_TO_DO;
       }
-      key.add(new Conflict(Conflict.Kind.RETURNED));
+      String remedy = shouldExist ? "only `restore --key` replaces it" : "send DEL to remove it";
+      key.add(new Conflict(Conflict.Kind.RETURNED, remedy));
     } else if (!isAsAfter) {
       key.add(new Conflict(Conflict.Kind.DIFFERS));
     }
     Conflict conflict = key.conflict();
-    if (conflict != null && !(overwrites && conflict.kind().canBeOverwritten)) {
+    if (conflict != null && !(mayOverwrite(key) && conflict.kind().canBeOverwritten)) {
       return Outcome.CONFLICT;
     }
     return shouldExist ? Outcome.RESTORE : Outcome.DELETE;

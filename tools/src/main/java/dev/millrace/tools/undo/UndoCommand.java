@@ -69,7 +69,7 @@ public final class UndoCommand implements Callable<Integer> {
 
   @Option(
       names = "--overwrite",
-      description = "Also put back the keys in conflict, which discards their later writes.")
+      description = "Also put back the keys in conflict that KEY matches, and those with which the job exchanged their data, as by RENAME. This discards their later writes.")
   private boolean overwrites;
 
   @Mixin private final EmptyStart emptyStart = new EmptyStart();
@@ -103,7 +103,10 @@ public final class UndoCommand implements Callable<Integer> {
           CommandChoice.Matcher matcher = choice.new Matcher()) {
         Job job = new Job(choice, matcher, periodsIn(location), repeatsKeys);
         job.read(values, this::note);
-        return settle(job, undo, target, servers);
+        boolean lacksShards =
+            target instanceof LiveKeys live && live.isCluster() && location.shards().isEmpty();
+        job.keys.all().forEach(key -> key.mayHaveMigrated |= lacksShards);
+        return settle(new UndoReport(out, job, job.keys.all(), lacksShards), undo, target, servers);
       }
     }
   }
@@ -114,15 +117,14 @@ public final class UndoCommand implements Callable<Integer> {
         LiveFiles.retrying(() -> {
           List<Timeline> timelines = location.timelines();
           timelines.forEach(emptyStart::applyTo);
-          return choice.period().wholeRangesIn(timelines, location.shards(), notes::add);
+          return choice.period().wholeRangesIn(timelines, location, notes::add);
         });
     notes.forEach(this::note);
     return periods;
   }
 
-  private int settle(Job job, Undo undo, Undo.Target target, @Nullable TargetServers servers)
+  private int settle(UndoReport report, Undo undo, Undo.Target target, @Nullable TargetServers servers)
       throws IOException {
-    UndoReport report = new UndoReport(out, job, job.keys.all());
     if (servers == null || !applies) {
       undo.run(report.keys(), target, false);
       report.printPlan(choice.period().isFixed(), servers != null);
@@ -132,7 +134,7 @@ public final class UndoCommand implements Callable<Integer> {
       undo.run(report.keys(), target, true);
     } catch (IOException e) {
       throw new IOException(
-          FileErrors.of(e) + ". The undo is incomplete; the same command finishes it", e);
+          FileErrors.of(e) + ". The undo is incomplete. Once that is resolved, the same command finishes it", e);
     }
     report.printResult();
     servers.evictions().forEach(each -> print(each.warning()));

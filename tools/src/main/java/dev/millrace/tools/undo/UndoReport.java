@@ -7,10 +7,14 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.LongSummaryStatistics;
-import java.util.stream.Stream;
+import java.util.function.BiPredicate;
 
-/** Prints what an undo would do, or has done. */
-record UndoReport(PrintWriter out, Job job, List<ChangedKey> keys) {
+/**
+ * Prints what an undo would do, or has done.
+ *
+ * @param lacksShards whether the target is a cluster, but the source is not a whole cluster's backup
+ */
+record UndoReport(PrintWriter out, Job job, List<ChangedKey> keys, boolean lacksShards) {
   /** Lists every key, and ends with the options that carry this out. */
   void printPlan(boolean hasFixedPeriod, boolean hasTarget) throws IOException {
     list(Outcome.RESTORE, "restore");
@@ -74,24 +78,31 @@ record UndoReport(PrintWriter out, Job job, List<ChangedKey> keys) {
       out.println(
           "note: of the keys that a flush deleted, only those that KEY matches are put back");
     }
+    if (lacksShards) {
+      out.println(
+          "warning: --into is a cluster, but the source has only one shard. The job's commands on other shards are not included: give the backup of the whole cluster, or run undo on each master's directory");
+    }
   }
 
   private void printRemedies() {
-    List<Conflict.Kind> kinds =
-        keys.stream()
-            .filter(key -> key.outcome == Outcome.CONFLICT)
-            .map(ChangedKey::conflict)
-            .flatMap(Stream::ofNullable)
-            .map(Conflict::kind)
-            .distinct()
-            .toList();
-    if (kinds.contains(Conflict.Kind.REPEATED)) {
+    if (hasConflict((_, conflict) -> conflict.cause() == Conflict.Kind.REPEATED)) {
       out.println("note: if the job itself writes a key more than once, add --repeated");
     }
-    if (kinds.stream().anyMatch(kind -> kind.canBeOverwritten)) {
+    if (hasConflict((key, conflict) -> key.isChosen && conflict.kind().canBeOverwritten)) {
       out.println(
           "note: keys in conflict are left alone. --overwrite puts them back too, and discards their later writes");
     }
+    if (hasConflict((key, conflict) -> !key.isChosen && conflict.kind().canBeOverwritten)) {
+      out.println("note: --overwrite leaves alone the keys in conflict that KEY does not match");
+    }
+  }
+
+  private boolean hasConflict(BiPredicate<ChangedKey, Conflict> test) {
+    return keys.stream()
+        .anyMatch(key ->
+            key.outcome == Outcome.CONFLICT
+                && key.conflict() instanceof Conflict conflict
+                && test.test(key, conflict));
   }
 
   /** The options that select the same commands at any later time. */

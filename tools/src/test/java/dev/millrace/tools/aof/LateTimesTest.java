@@ -59,6 +59,17 @@ class LateTimesTest {
   }
 
   @Test
+  void aWriteThatWasReceivedLateShouldNotPassForAsRecentAsItsReceipt() throws IOException {
+    afterMissing("DEL b");
+    CommandTimes times = new CommandTimes(Timeline.of(data).newest(), 0);
+    long deletionEnd = stream.size() - 27;
+
+    assertThat(times.isFrom(deletionEnd, START + 9_000)).isTrue();
+    assertThat(times.isFrom(deletionEnd, START + 30_000)).isFalse();
+    assertThat(times.isFrom(stream.size(), START + 70_000)).isTrue();
+  }
+
+  @Test
   void anOutageWithoutWritesShouldBeRestorable() throws IOException {
     assertThat(afterMissing("PING").offsetAt(START + 30_999)).isEqualTo(54);
   }

@@ -6,9 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.process.ServerProcess;
 import dev.millrace.tools.CommandLineRun;
 import dev.millrace.tools.Waits;
+import dev.millrace.tools.aof.ShardList;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -16,6 +19,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests an undo from the backup of a cluster, and into a cluster whose slots move. */
 @Tag("server")
@@ -75,8 +80,9 @@ class UndoClusterTest {
     return System.currentTimeMillis() / 1000;
   }
 
-  @Test
-  void keysShouldBeUndoneWhereverTheyAreWhileTheirSlotMoves() throws IOException {
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void keysShouldBeUndoneWhereverTheyAreWhileTheirSlotMoves(int transaction) throws IOException {
     first.send("MSET {b}stays old {b}moves old {b}written old {b}deleted old");
     first.job("MSET {b}stays bad {b}moves bad {b}written bad {b}new bad; DEL {b}deleted");
     TransactionGate.Action halfAMove =
@@ -86,9 +92,10 @@ class UndoClusterTest {
           second.send("ASKING; SET {b}written later");
         };
 
-    try (TransactionGate proxy = new TransactionGate(first.server.port(), 1, halfAMove)) {
+    try (TransactionGate proxy = new TransactionGate(first.server.port(), transaction, halfAMove)) {
       assertThat(outputOf(first.undo("*", "--into", proxy.address(), "--apply"), 3))
-          .contains("keys restored: 3", "keys deleted: 1", "conflict  db 0  {b}written");
+          .contains("keys restored: 3", "keys deleted: 1", "conflict  db 0  {b}written")
+          .contains("the source has only one shard");
     }
     move("{b}stays");
     endMove();
@@ -124,6 +131,49 @@ class UndoClusterTest {
     assertThat(second.text("MGET {b}clean {b}same {b}both {b}bystander"))
         .isEqualTo("[old, bad, worse, old]");
     assertThat(second.text("GET {a}flushed")).isEqualTo("old");
+  }
+
+  @Test
+  void aMigrationWithoutLabelsShouldNotPassForAnEarlierUndo() {
+    backUp();
+    long from = nextSecond();
+    first.send("SET {b}created 1");
+    long to = nextSecond() - 1;
+    // These are the commands that a stock server's MIGRATE leaves in the two streams.
+    Object payload = first.server.client().call("DUMP", "{b}created");
+    beginMove();
+    assertThat(second.server.client().text("RESTORE-ASKING", "{b}created", 0, payload))
+        .isEqualTo("OK");
+    first.send("DEL {b}created");
+    endMove();
+    backUp();
+    String into = "--into=" + first.address();
+
+    CommandLineRun run =
+        CommandLineRun.of(
+            "undo", backup, "*", "--from=@" + from, "--to=@" + to, into, "--overwrite", "--apply");
+
+    assertThat(outputOf(run, 0)).contains("keys deleted: 1").doesNotContain("only one shard");
+    assertThat(second.text("EXISTS {b}created")).isEqualTo("0");
+  }
+
+  @Test
+  void aShardThatLeftLongAfterItsBackupEndedShouldStopAnUndoOfThatTime() throws IOException {
+    backUp();
+    first.send("SET {b}k bad");
+    second.send("SET {a}k bad");
+    backUp();
+    List<ShardList.Shard> shards = new ArrayList<>(ShardList.read(backup));
+    String name = shards.removeLast().name();
+    long now = System.currentTimeMillis();
+    shards.add(new ShardList.Shard(name, 0, now + 60_000, Set.of("node")));
+    ShardList.write(backup, shards);
+
+    assertThat(outputOf(CommandLineRun.of("undo", backup, "*"), 1))
+        .contains(name + " was not backed up");
+    shards.set(1, new ShardList.Shard(name, 0, now, Set.of("node")));
+    ShardList.write(backup, shards);
+    assertThat(outputOf(CommandLineRun.of("undo", backup, "*"), 0)).contains("keys to delete: 2");
   }
 
   @Test

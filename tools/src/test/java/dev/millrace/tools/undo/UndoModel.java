@@ -103,7 +103,10 @@ final class UndoModel {
   /** Checks the keys after {@code --overwrite}. */
   void checkOverwritten(Map<ModelKey, String> atStart, Map<ModelKey, String> now) {
     atStart.forEach((key, value) -> {
-      if (ABSENT.equals(before.get(key)) && conflicts.contains(key)) {
+      boolean isMoved = moves.stream().anyMatch(move -> List.of(move.from, move.to).contains(key));
+      if (conflicts.contains(key) && !matches(key) && !isMoved) {
+        assertThat(now.get(key)).as("%s was not asked for", key).isEqualTo(value);
+      } else if (ABSENT.equals(before.get(key)) && conflicts.contains(key)) {
         // It stays if it was deleted and created again, because it then has nothing of the job.
         assertThat(now.get(key)).as("%s", key).isIn(ABSENT, value);
       } else {

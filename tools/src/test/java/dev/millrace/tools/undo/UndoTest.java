@@ -4,6 +4,7 @@ import static dev.millrace.tools.undo.Source.outputOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.aof.format.SegmentName;
+import dev.millrace.engine.integration.Followers;
 import dev.millrace.engine.testing.LaterPeers;
 import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.tools.CommandLineRun;
@@ -133,7 +134,7 @@ class UndoTest {
         .contains("no EXPIRE matched");
     assertThat(outputOf(source.apply("k"), 1)).contains("cannot undo the SWAPDB");
     assertThat(outputOf(source.apply("k", "--command=set,pexpireat", "--repeated"), CONFLICTS))
-        .contains("written since by SWAPDB");
+        .contains("a SWAPDB has moved it to db 1");
   }
 
   @Test
@@ -377,6 +378,113 @@ class UndoTest {
     assertThat(outputOf(source.apply("*", "--overwrite"), CONFLICTS))
         .contains("keys restored: 0", "keys deleted: 0", "keys in conflict: 1");
     assertThat(source.text("MGET changed created again")).isEqualTo("[new, new, (nil)]");
+  }
+
+  @Test
+  void overwritingOneKeyShouldKeepTheLaterWritesOfTheOtherKeysOfItsCommand() {
+    source.send("MSET user:12 old user:13 old user:14 old");
+    source.job("MSET user:12 bad user:13 bad user:14 bad; RENAME user:12 moved");
+    source.send("MSET user:12 new user:13 new moved new");
+
+    assertThat(outputOf(source.apply("user:12", "--overwrite"), CONFLICTS))
+        .contains("conflict  db 0  user:13", "that KEY does not match");
+    assertThat(source.text("MGET user:12 user:13 user:14 moved"))
+        .isEqualTo("[old, new, old, (nil)]");
+  }
+
+  @Test
+  void aSecondRunShouldRepeatWhatAFailoverHasLostOfTheFirst() {
+    try (Source next = new Source()) {
+      next.send("REPLICAOF 127.0.0.1 " + source.server.port());
+      Followers.awaitLink(next.server);
+      source.send("MSET clean old written old");
+      backUp();
+      source.job("MSET clean bad written bad created bad");
+      Waits.until("it has the job", () -> assertThat(next.text("GET clean")).isEqualTo("bad"));
+      next.send("REPLICAOF NO ONE; APPEND written +; APPEND created +");
+      outputOf(source.apply("*"), 0);
+      backUp();
+      outputOf(CommandLineRun.of("backup", next.address(), backup, "--once"), 0);
+
+      assertThat(outputOf(source.undoFrom(backup, "*", "--into", next.address(), "--apply"), 3))
+          .contains("keys restored: 1", "keys in conflict: 2");
+      assertThat(next.text("MGET clean written created")).isEqualTo("[old, bad+, bad+]");
+    }
+  }
+
+  @Test
+  void aBackupThatEndsWithinTheLastSecondShouldBeRefusedAndNameItsEnd() throws IOException {
+    backUp();
+    source.job("SET k bad");
+    long end;
+    do {
+      backUp();
+      end = Timeline.of(backup).newest().times().latestMillis();
+    } while (end % 1000 == 999);
+
+    assertThat(outputOf(CommandLineRun.of("undo", backup, "*", "--to=@" + end / 1000), 1))
+        .contains("because it ends at", "give --to @" + end);
+    assertThat(outputOf(CommandLineRun.of("undo", backup, "*", "--to=@" + end), 0))
+        .contains("keys to delete: 1");
+  }
+
+  @Test
+  void aValueThatTheTargetRefusesShouldBeListedAndNotHoldUpTheOthers() {
+    try (RealRedis valkey = LaterPeers.VALKEY_9.start()) {
+      source.send("HSET h a 1; HPEXPIREAT h 9000000000000 FIELDS 1 a; SET k old");
+      source.send("SELECT 1; SET k old; SELECT 0");
+      source.job("RENAME h moved; SET k bad; SELECT 1; SET k bad");
+      EveryType.send(valkey, "HSET moved a 1; SET k bad; SELECT 1; SET k bad; SELECT 0");
+      Object[] options = {"--into", EveryType.address(valkey), "--apply", "--overwrite"};
+
+      assertThat(outputOf(source.undo("*", options), CONFLICTS))
+          .contains("refused the key 'h'", "keys restored: 2", "keys in conflict: 2");
+      assertThat(valkey.client().text("HGET", "moved", "a")).isEqualTo("1");
+    }
+  }
+
+  @Test
+  void aServerAtItsMaxmemoryShouldLoseTheCreatedKeysFirst() {
+    source.send("SET changed old");
+    source.job("MSET changed bad created bad");
+    source.send("CONFIG SET maxmemory 1");
+
+    assertThat(outputOf(source.apply("*"), 1)).contains("Raise its maxmemory");
+    assertThat(source.text("MGET changed created")).isEqualTo("[bad, (nil)]");
+    source.send("CONFIG SET maxmemory 0");
+    assertThat(outputOf(source.apply("*"), 0)).contains("keys restored: 1");
+  }
+
+  @Test
+  void keysThatWereSwappedAwayShouldBeConflictsUntilTheyAreBack() {
+    source.job("SELECT 1; MSET clean bad same bad");
+    source.send("SWAPDB 0 1; SET clean other; SELECT 0; SET same bad");
+
+    assertThat(outputOf(source.apply("*", "--overwrite"), CONFLICTS))
+        .contains("keys in conflict: 2", "swap the databases back");
+    source.send("SWAPDB 1 0");
+    assertThat(outputOf(source.apply("*"), CONFLICTS))
+        .contains("keys deleted: 1", "same  # written since by SET");
+    assertThat(source.text("GET clean")).isEqualTo("other");
+  }
+
+  @Test
+  void aTemporaryKeyThatTheJobRenamedShouldLeadToTheRepeatedOption() {
+    source.send("HSET user:7 a old");
+    source.job("HSET user:7:tmp a bad; RENAME user:7:tmp user:7");
+
+    assertThat(outputOf(source.apply("user:*"), CONFLICTS))
+        .contains("'user:7:tmp', which is in conflict: another selected", "add --repeated");
+    outputOf(source.apply("user:*", "--repeated"), 0);
+    assertThat(source.text("HGET user:7 a")).isEqualTo("old");
+  }
+
+  @Test
+  void aCreatedKeyThatHasReturnedShouldBeLeftToADel() {
+    source.job("SET k bad");
+    source.send("DEL k; SET k bad");
+
+    assertThat(outputOf(source.apply("k"), CONFLICTS)).contains("send DEL");
   }
 
   @Test

@@ -31,6 +31,9 @@ public final class StreamChanges implements SegmentDecoder, AutoCloseable {
     /** The command is valid only during the call. */
     void visit(Change change) throws IOException;
 
+    /** Receives a RESTORE-ASKING, by which MIGRATE brings a key from another shard. */
+    default void visitImport(Change change) throws IOException {}
+
     /** Called after the last command of each unit. */
     default void unitEnds(long offset) {}
   }
@@ -110,6 +113,11 @@ public final class StreamChanges implements SegmentDecoder, AutoCloseable {
         case "swapdb" -> number(1) == number || number(2) == number;
         default -> false;
       };
+    }
+
+    /** For a SWAPDB: the other one of its two databases. */
+    public int swapPartnerOf(int number) {
+      return number(1) == number ? number(2) : number(1);
     }
 
     /** Visits the keys that it names and writes. Any argument of an unknown command may be one. */
@@ -203,7 +211,7 @@ public final class StreamChanges implements SegmentDecoder, AutoCloseable {
           place = Place.IN_MIGRATION;
         }
       }
-      case "restore-asking" -> {}
+      case "restore-asking" -> visitor.visitImport(change);
       default -> {
         if (place != Place.IN_MIGRATION && !CopyMarks.areChangedBy(request)) {
           visitor.visit(change);
