@@ -99,8 +99,7 @@ public final class Period {
 
   /** Like {@link #rangesIn}, but throws if the source may lack any command of the period. */
   public List<StreamRange> wholeRangesIn(
-      List<Timeline> timelines, Location location, Consumer<String> notes)
-      throws IOException {
+      List<Timeline> timelines, Location location, Consumer<String> notes) throws IOException {
     List<ShardList.Shard> shards = location.shards();
     Bounds bounds = boundsIn(timelines);
     List<StreamRange> ranges = rangesIn(timelines, bounds, notes, Holes.FAIL);

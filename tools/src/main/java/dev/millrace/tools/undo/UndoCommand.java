@@ -69,7 +69,8 @@ public final class UndoCommand implements Callable<Integer> {
 
   @Option(
       names = "--overwrite",
-      description = "Also put back the keys in conflict that KEY matches, and those with which the job exchanged their data, as by RENAME. This discards their later writes.")
+      description =
+          "Also put back the keys in conflict that KEY matches, and those with which the job exchanged their data, as by RENAME. This discards their later writes.")
   private boolean overwrites;
 
   @Mixin private final EmptyStart emptyStart = new EmptyStart();
@@ -123,7 +124,8 @@ public final class UndoCommand implements Callable<Integer> {
     return periods;
   }
 
-  private int settle(UndoReport report, Undo undo, Undo.Target target, @Nullable TargetServers servers)
+  private int settle(
+      UndoReport report, Undo undo, Undo.Target target, @Nullable TargetServers servers)
       throws IOException {
     if (servers == null || !applies) {
       undo.run(report.keys(), target, false);
@@ -134,7 +136,9 @@ public final class UndoCommand implements Callable<Integer> {
       undo.run(report.keys(), target, true);
     } catch (IOException e) {
       throw new IOException(
-          FileErrors.of(e) + ". The undo is incomplete. Once that is resolved, the same command finishes it", e);
+          FileErrors.of(e)
+              + ". The undo is incomplete. Once that is resolved, the same command finishes it",
+          e);
     }
     report.printResult();
     servers.evictions().forEach(each -> print(each.warning()));

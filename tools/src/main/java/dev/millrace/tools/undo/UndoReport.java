@@ -12,7 +12,8 @@ import java.util.function.BiPredicate;
 /**
  * Prints what an undo would do, or has done.
  *
- * @param lacksShards whether the target is a cluster, but the source is not a whole cluster's backup
+ * @param lacksShards whether the target is a cluster, but the source is not a whole cluster's
+ *     backup
  */
 record UndoReport(PrintWriter out, Job job, List<ChangedKey> keys, boolean lacksShards) {
   /** Lists every key, and ends with the options that carry this out. */
@@ -98,11 +99,13 @@ record UndoReport(PrintWriter out, Job job, List<ChangedKey> keys, boolean lacks
   }
 
   private boolean hasConflict(BiPredicate<ChangedKey, Conflict> test) {
-    return keys.stream()
-        .anyMatch(key ->
-            key.outcome == Outcome.CONFLICT
-                && key.conflict() instanceof Conflict conflict
-                && test.test(key, conflict));
+    for (ChangedKey key : keys) {
+      Conflict conflict = key.conflict();
+      if (key.outcome == Outcome.CONFLICT && conflict != null && test.test(key, conflict)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** The options that select the same commands at any later time. */

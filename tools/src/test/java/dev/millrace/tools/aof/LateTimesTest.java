@@ -62,7 +62,7 @@ class LateTimesTest {
   void aWriteThatWasReceivedLateShouldNotPassForAsRecentAsItsReceipt() throws IOException {
     afterMissing("DEL b");
     CommandTimes times = new CommandTimes(Timeline.of(data).newest(), 0);
-    long deletionEnd = stream.size() - 27;
+    long deletionEnd = stream.size() - 27L;
 
     assertThat(times.isFrom(deletionEnd, START + 9_000)).isTrue();
     assertThat(times.isFrom(deletionEnd, START + 30_000)).isFalse();

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -140,7 +141,7 @@ class UndoClusterTest {
     first.send("SET {b}created 1");
     long to = nextSecond() - 1;
     // These are the commands that a stock server's MIGRATE leaves in the two streams.
-    Object payload = first.server.client().call("DUMP", "{b}created");
+    Object payload = Objects.requireNonNull(first.server.client().call("DUMP", "{b}created"));
     beginMove();
     assertThat(second.server.client().text("RESTORE-ASKING", "{b}created", 0, payload))
         .isEqualTo("OK");

@@ -404,7 +404,9 @@ class UndoTest {
       next.send("REPLICAOF NO ONE; APPEND written +; APPEND created +");
       outputOf(source.apply("*"), 0);
       backUp();
-      outputOf(CommandLineRun.of("backup", next.address(), backup, "--once"), 0);
+      source.send("REPLICAOF 127.0.0.1 " + next.server.port());
+      Followers.awaitLink(source.server);
+      backUp();
 
       assertThat(outputOf(source.undoFrom(backup, "*", "--into", next.address(), "--apply"), 3))
           .contains("keys restored: 1", "keys in conflict: 2");
