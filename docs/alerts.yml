@@ -27,6 +27,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} uses over 90 % of maxmemory and will refuse writes at the limit.'
+      - alert: MillraceOutOfMemory
+        expr: increase(redis_errors_total{err="OOM"}[5m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} refuses commands with OOM. Check maxmemory and maxmemory-policy.'
       - alert: MillraceRejectsConnections
         expr: increase(redis_rejected_connections_total[5m]) > 0
         labels: {severity: warning}
@@ -100,29 +105,40 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The replica {{ $labels.instance }} has stopped at a command that it cannot execute. See repl_stuck_reason in INFO.'
+      - alert: MillraceReplicaDiffers
+        expr: millrace_repl_differs == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A write of its master failed on the replica {{ $labels.instance }}, which has not had a full sync since. See its server log.'
+      # A backup has port 0. A returning replica is excused only by a steady gain, because any replica gains in a lull of the writes.
       - alert: MillraceReplicaLagging
-        expr: redis_master_repl_offset - on (job, instance) group_right redis_connected_slave_offset_bytes{slave_state="online"} > 256e6 unless on (job, instance, slave_ip, slave_port) millrace_replica_returning == 1
+        expr: >-
+          redis_master_repl_offset - on (job, instance) group_right redis_connected_slave_offset_bytes{slave_state="online", slave_port!="0"} > 256e6
+          unless on (job, instance, slave_ip, slave_port) millrace_replica_return_state{state="loading"}
+          unless on (job, instance, slave_ip, slave_port) (millrace_replica_return_state{state="fetching"} and on (job, instance, slave_ip, slave_port) min_over_time(millrace_replica_catch_up_seconds[3m]) >= 0)
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: 'The replica {{ $labels.slave_ip }}:{{ $labels.slave_port }} is over 256 MB behind {{ $labels.instance }}.'
       - alert: MillraceReplicaStale
-        expr: millrace_replica_stale == 1
+        expr: >-
+          millrace_replica_stale == 1
+          unless on (job, instance, slave_ip, slave_port) (millrace_replica_return_state{state="fetching"} and on (job, instance, slave_ip, slave_port) min_over_time(millrace_replica_catch_up_seconds[3m]) >= 0)
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: 'The replica {{ $labels.slave_ip }}:{{ $labels.slave_port }} lags behind {{ $labels.instance }} by more than its replica-max-staleness.'
       - alert: MillraceReplicaDataStale
-        expr: >-
-          millrace_master_data_age_seconds and on (job, instance) millrace_master_data_stale == 1
-          unless on (job, instance) millrace_repl_skip_state{state="loading"}
-          unless on (job, instance) (millrace_repl_skip_state{state="fetching"} and on (job, instance) millrace_master_catch_up_seconds >= 0)
+        expr: millrace_master_data_age_seconds and on (job, instance) millrace_master_data_stale == 1 unless on (job, instance) millrace_repl_skip_state{state=~"loading|fetching"}
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: 'The data of the replica {{ $labels.instance }} is {{ if lt $value 0.0 }}of unknown age{{ else }}up to {{ $value | humanizeDuration }} old{{ end }}, so a failover may skip it.'
       - alert: MillraceReplicaNotCatchingUp
-        expr: millrace_master_catch_up_seconds == -1 and on (job, instance) millrace_master_data_stale == 1 and on (job, instance) redis_master_link_up == 1
+        expr: >-
+          (millrace_master_catch_up_seconds == -1 or (min_over_time(millrace_master_catch_up_seconds[5m]) == -1 and on (job, instance) millrace_repl_skip_state{state="fetching"}))
+          and on (job, instance) millrace_master_data_stale == 1 and on (job, instance) redis_master_link_up == 1
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -154,7 +170,7 @@ groups:
       # Replace 3600 by the longest outage, in seconds, after which a replica must resume without a full sync,
       # and "1h" by the same time: 5m, 15m, 30m, 1h, 2h, 4h, 8h, 12h, 24h, 48h, 72h or 168h.
       - alert: MillraceRetentionTooShort
-        expr: millrace_log_retention_seconds < 3600
+        expr: millrace_log_retention_seconds < 3600 unless on (job, instance) (redis_aof_enabled == 0 and millrace_log_retention_bytes == 0)
         for: 15m
         labels: {severity: warning}
         annotations:

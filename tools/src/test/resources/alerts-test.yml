@@ -20,6 +20,8 @@ tests:
       - {series: 'millrace_aof_current_fsync_seconds{job="millrace",instance="a"}', values: 60+60x15}
       - {series: 'redis_master_link_up{job="millrace",instance="a"}', values: 0+0x15}
       - {series: 'millrace_repl_stuck{job="millrace",instance="a"}', values: 1+0x15}
+      - {series: 'millrace_repl_differs{job="millrace",instance="a"}', values: 1+0x15}
+      - {series: 'redis_errors_total{job="millrace",instance="a",err="OOM"}', values: 0+1x15}
       - {series: 'redis_master_repl_offset{job="millrace",instance="a"}', values: 300000000+0x15}
       - {series: 'redis_connected_slave_offset_bytes{job="millrace",instance="a",slave_state="online"}', values: 1+0x15}
       - {series: 'millrace_aof_needs_repair{job="millrace",instance="a"}', values: 1+0x15}
@@ -39,7 +41,7 @@ tests:
     promql_expr_test:
       - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 10m
-        exp_samples: [{labels: '{}', value: 25}]
+        exp_samples: [{labels: '{}', value: 27}]
 
   - name: no alert fires for a healthy server
     interval: 1m
@@ -52,6 +54,7 @@ tests:
       - {series: 'redis_memory_used_bytes{job="millrace",instance="a"}', values: 95+0x15}
       - {series: 'redis_memory_max_bytes{job="millrace",instance="a"}', values: 0+0x15}
       - {series: 'redis_rejected_connections_total{job="millrace",instance="a"}', values: 5+0x15}
+      - {series: 'redis_errors_total{job="millrace",instance="a",err="OOM"}', values: 5+0x15}
       - {series: 'redis_aof_last_write_status{job="millrace",instance="a"}', values: 1+0x15}
       - {series: 'redis_rdb_last_bgsave_status{job="millrace",instance="a"}', values: 1+0x15}
       - {series: 'redis_aof_last_bgrewrite_status{job="millrace",instance="a"}', values: 1+0x15}

@@ -94,6 +94,7 @@ class MonitoringTest {
   void shouldExportEveryMetricThatTheAlertRulesAndDashboardUse() throws Exception {
     Node master = start(new Node(), "appendonly yes\nchange-stream-key changes");
     replication(master);
+    failedWrite();
     sentinel(master);
     cluster();
     consensus();
@@ -152,6 +153,25 @@ class MonitoringTest {
       check(replica, "millrace_repl_stuck 1", "millrace_ready 0");
       check(master, "\nmillrace_absent_replica_resumable{");
     }
+  }
+
+  private void failedWrite() throws Exception {
+    Node master = start(new Node(), "enable-debug-command yes");
+    // With this directive it does not repair itself.
+    Node replica = start(new Node(), "repl-sync-less yes\nreplicaof 127.0.0.1 " + master.port());
+    check(replica, "redis_master_link_up 1");
+    try (RespClient client = RespClient.connect(master.port())) {
+      client.text("SET", "key", "value");
+      client.text("DEBUG", "REPLICATE", "INCR", "key");
+      client.text("CONFIG", "SET", "maxmemory", 1, "maxmemory-policy", "volatile-lru");
+      assertThat(client.wire("SET", "other", "value")).startsWith("-OOM");
+      await()
+          .untilAsserted(() -> {
+            client.wire("SET", "other", "value");
+            assertThat(get(master, "/state").body()).contains("refused with OOM");
+          });
+    }
+    check(replica, "millrace_repl_differs 1");
   }
 
   private void backup(Node master) throws Exception {

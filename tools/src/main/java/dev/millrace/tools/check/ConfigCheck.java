@@ -158,17 +158,17 @@ final class ConfigCheck {
   /** Checks what a start checks only after it has read the file. */
   private static void tryStart(Config config, Report report) throws IOException {
     try (ServerTables millrace = new ServerTables(config.mode())) {
-      attempt(
-          "TLS",
-          millrace::tryTls,
-          config.all().stream().filter(Directive::namesFile).toList(),
-          config,
-          report);
+      tryTls(config, report);
       millrace
           .tryRenames(config)
           .forEach(error -> report.add(Section.UNSUPPORTED, TOPIC, withoutSecrets(error)));
       attempt("ACL users", millrace::tryUsers, List.of(config.server.aclfile), config, report);
     }
+  }
+
+  static void tryTls(Config config, Report report) {
+    List<Directive> files = config.all().stream().filter(Directive::namesFile).toList();
+    attempt("TLS", ServerTables::tryTls, files, config, report);
   }
 
   private static void attempt(

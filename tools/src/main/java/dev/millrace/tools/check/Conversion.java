@@ -8,9 +8,11 @@ import dev.millrace.engine.config.Directive;
 import dev.millrace.engine.config.IncludePattern;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.config.OtherVersions;
+import dev.millrace.engine.config.PersistenceSettings;
 import dev.millrace.engine.config.WithoutEffect;
 import dev.millrace.engine.config.WrittenText;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -26,6 +28,8 @@ final class Conversion {
   private static final Pattern GUARD = Pattern.compile("user|role|rename-command|include|tls-.*");
 
   private static final String NO_EFFECT = "it has no effect in Millrace";
+  private static final String OLD_AOF =
+      "Move any old AOF out of dir before the first start, which could load it";
 
   /** What the source's lines amount to. */
   private final Config source;
@@ -45,11 +49,31 @@ final class Conversion {
     }
     Config source = ConfigCheck.newConfig(Mode.STANDALONE);
     var _ = ConfigCheck.load(source, content);
+    requireNoUnusedAof(source.persistence, file);
     ConfigDraft draft = new ConfigDraft();
     draft.comment("Written by millrace check from " + ByteText.of(file.toString()) + ".");
     new Conversion(source).convertAll(content, draft);
+    if (!source.persistence.appendonly.isExplicit()) {
+      draft.comment("millrace check, on appendonly: the AOF is on by default. " + OLD_AOF + ".");
+    }
     RetentionLine.ofFile(source, draft, report);
     return draft;
+  }
+
+  /** The new file leaves the AOF on. Without {@code appendonly yes}, Redis has ignored it. */
+  private static void requireNoUnusedAof(PersistenceSettings settings, Path file)
+      throws IOException {
+    if (settings.appendonly.isExplicit() && settings.appendonly.value()) {
+      return;
+    }
+    Path singleFile = settings.directory().resolve(settings.appendfilename.value());
+    for (Path aof : List.of(settings.logDirectory(), singleFile)) {
+      if (Files.exists(aof)) {
+        throw new IOException(
+            "nothing was written: a start with the new file could load old data from %s, which Redis ignores with %s. Move it away, or set appendonly yes if it is in use"
+                .formatted(aof, file));
+      }
+    }
   }
 
   private void convertAll(String content, ConfigDraft draft) throws IOException {
@@ -106,7 +130,8 @@ final class Conversion {
       draft.drop(
           line,
           "the AOF is on by default. Without it, a restart loses unsaved writes, and replicas that"
-              + " are behind need a full sync");
+              + " are behind need a full sync. "
+              + OLD_AOF);
     } else if (name.equals("repl-backlog-size") && RetentionLine.hasLargeBacklog(trial)) {
       draft.drop(line, RetentionLine.WHY_NO_BACKLOG);
     } else if (name.equals("client-output-buffer-limit")

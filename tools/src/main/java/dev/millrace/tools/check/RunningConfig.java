@@ -7,6 +7,7 @@ import dev.millrace.engine.config.ConfigSyntax;
 import dev.millrace.engine.config.Directive;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.config.OtherVersions;
+import dev.millrace.tools.resp.InfoText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,8 +26,16 @@ import java.util.stream.Stream;
  *
  * @param namesAndValues the reply to {@code CONFIG GET *}
  * @param users the reply to {@code ACL LIST}
+ * @param isReachedByTls whether the address that a replica will be given is a TLS port
  */
-record RunningConfig(List<String> namesAndValues, boolean isValkey, List<String> users) {
+record RunningConfig(
+    List<String> namesAndValues, InfoText info, List<String> users, boolean isReachedByTls) {
+  /**
+   * Written even if {@code yes} is the source's default, because it may not be the new server's.
+   */
+  private static final Set<String> PROTECTIONS =
+      Set.of("protected-mode", "hide-user-data-from-log");
+
   /** What two servers must not share. */
   private static final Pattern OWN =
       Pattern.compile(
@@ -40,7 +49,7 @@ record RunningConfig(List<String> namesAndValues, boolean isValkey, List<String>
     draft.comment(
         "Written by millrace check from "
             + ByteText.of(address)
-            + ". Directives at their defaults are left out. A running server does not show its"
+            + ". Most defaults are left out. A running server does not show its"
             + " rename-command lines: copy those yourself.");
     Config source = ConfigCheck.newConfig(Mode.STANDALONE);
     Conversion conversion = new Conversion(source);
@@ -64,7 +73,14 @@ record RunningConfig(List<String> namesAndValues, boolean isValkey, List<String>
         absent.add(name);
       }
     }
-    copyPasswords(source, conversion, draft);
+    if (isReachedByTls && !source.tls.replication.value()) {
+      String line = "tls-replication yes";
+      var _ = ConfigCheck.load(source, line);
+      draft.add(line, "the source is reached over TLS");
+    }
+    ConfigCheck.tryTls(source, report);
+    addLogin(source, draft, report);
+    copyUsers(source, conversion, draft);
     RetentionLine.ofServer(source, outage, draft, report);
     if (!absent.isEmpty()) {
       draft.comment(
@@ -83,13 +99,23 @@ record RunningConfig(List<String> namesAndValues, boolean isValkey, List<String>
       Directive directive = defaults.find(namesAndValues.get(i));
       if (directive == null) {
         values.put(namesAndValues.get(i), value);
-      } else if (!ConfigCheck.isDefault(directive, value, isValkey)
-          // The default here is this tool's directory.
-          || directive.name().equals("dir")) {
+      } else if (isChosen(directive, value)) {
         values.put(directive.name(), value);
       }
     }
     return values;
+  }
+
+  private boolean isChosen(Directive directive, String value) {
+    String name = directive.name();
+    if (name.equals("bind") && value.isEmpty()) {
+      // That is no address since Redis 7.0, and was all of them before.
+      return !info.isBeforeRedis7();
+    }
+    // The default of dir here is this tool's directory.
+    return name.equals("dir")
+        || (PROTECTIONS.contains(name) && value.equals("yes"))
+        || !ConfigCheck.isDefault(directive, value, ServerCheck.isValkey(info));
   }
 
   private static void copy(
@@ -123,21 +149,60 @@ record RunningConfig(List<String> namesAndValues, boolean isValkey, List<String>
     }
   }
 
-  private void copyPasswords(Config source, Conversion conversion, ConfigDraft draft)
-      throws IOException {
+  /** CONFIG GET still shows a {@code requirepass} that ACL rules have overridden. */
+  private void addLogin(Config source, ConfigDraft draft, Report report) {
     String password = source.server.requirepass.text();
-    if (!password.isEmpty() && !source.replication.masterauth.isSet()) {
+    String passwordRule = passwordRule(source);
+    List<String> rules =
+        users.stream()
+            .filter(user -> user.startsWith("user default "))
+            .map(user -> List.of(user.split(" +")))
+            .findFirst()
+            // Redis before 6.0 has no users.
+            .orElse(List.of("on", passwordRule));
+    if (rules.contains("on") && rules.contains("nopass")) {
+      if (!password.isEmpty()) {
+        advise(
+            "requirepass",
+            "the source lets clients in without requirepass, and Millrace does not. Give them that password, or remove the line",
+            draft,
+            report);
+      }
+      return;
+    }
+    if (source.replication.masterauth.isSet()) {
+      return;
+    }
+    if (rules.contains("on") && rules.contains(passwordRule)) {
       draft.add(
           line("masterauth", List.of(password)), "a replica of the source needs its password");
+    } else {
+      advise(
+          "masterauth",
+          "a replica of the source must log in, and the source shows only hashes of its passwords. Set masterauth, and masteruser unless the user is default",
+          draft,
+          report);
     }
+  }
+
+  private static void advise(String name, String advice, ConfigDraft draft, Report report) {
+    draft.comment("millrace check, on " + name + ": " + advice + ".");
+    report.add(Section.WRITTEN, name, advice);
+  }
+
+  /** How ACL LIST shows {@code requirepass}. */
+  private static String passwordRule(Config source) {
+    byte[] password = source.server.requirepass.bytes();
+    return password.length == 0 ? "nopass" : "#" + Passwords.hash(password);
+  }
+
+  private void copyUsers(Config source, Conversion conversion, ConfigDraft draft)
+      throws IOException {
     // That line would only repeat requirepass, and would keep the password if that is changed.
     Pattern implied =
         Pattern.compile(
             "user default on( sanitize-payload)? %s( sanitize-payload)? ~\\*( &\\*)?( alldbs)? \\+@all"
-                .formatted(
-                    password.isEmpty()
-                        ? "nopass"
-                        : "#" + Passwords.hash(source.server.requirepass.bytes())));
+                .formatted(passwordRule(source)));
     for (String user : users) {
       List<String> words = List.of(user.split(" +"));
       if (!implied.matcher(user).matches() && words.getFirst().matches("user|role")) {

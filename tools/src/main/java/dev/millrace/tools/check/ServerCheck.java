@@ -69,9 +69,8 @@ final class ServerCheck {
     checkCommands(info);
     new TypeScan(server, limit).report(millrace, info, checkModules());
     List<String> directives = server.list("directives", "CONFIG", "GET", "*");
-    boolean isValkey = !info.text("valkey_version").isEmpty();
     if (directives != null) {
-      ConfigCheck.ofValues(directives, isValkey, report);
+      ConfigCheck.ofValues(directives, isValkey(info), report);
     }
     List<String> users = checkUsers(info);
     long scripts = Instance.number(info, "number_of_cached_scripts");
@@ -86,7 +85,7 @@ final class ServerCheck {
     chooseNext(address, info);
     return directives == null || directives.isEmpty() || users == null
         ? null
-        : new RunningConfig(directives, isValkey, users);
+        : new RunningConfig(directives, info, users, server.session().login().usesTls(address));
   }
 
   private void describe(InfoText info) {
@@ -106,6 +105,10 @@ final class ServerCheck {
               + ":"
               + info.text("master_port"));
     }
+  }
+
+  static boolean isValkey(InfoText info) {
+    return !info.text("valkey_version").isEmpty();
   }
 
   static boolean isClusterNode(InfoText info) {

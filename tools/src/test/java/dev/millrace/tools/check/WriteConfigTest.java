@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
+import dev.millrace.engine.acl.Passwords;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.testing.LaterPeers;
@@ -13,6 +14,7 @@ import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.process.ServerProcess;
 import dev.millrace.tools.CommandLineRun;
+import dev.millrace.tools.resp.InfoText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,11 +54,17 @@ class WriteConfigTest {
 
   /** Converts this reply to CONFIG GET, without a server. */
   private Report convertValues(String... namesAndValues) throws IOException {
+    return convert(running("", List.of(), namesAndValues));
+  }
+
+  private static RunningConfig running(String info, List<String> users, String... namesAndValues) {
+    return new RunningConfig(List.of(namesAndValues), new InfoText(info), users, false);
+  }
+
+  private Report convert(RunningConfig source) throws IOException {
     Report report = new Report("source");
     report.next("server", "millrace.conf");
-    new RunningConfig(List.of(namesAndValues), false, List.of())
-        .draft("source", Duration.ofHours(1), report)
-        .write(target(), report);
+    source.draft("source", Duration.ofHours(1), report).write(target(), report);
     return report;
   }
 
@@ -105,7 +113,7 @@ class WriteConfigTest {
     assertThat(written()).contains(kept.replace("\r", ""));
     for (String line : gone) {
       assertThat(written())
-          .containsPattern("\n# millrace check, \\w+: .*\n(# .*\n)?# \\Q" + line + "\\E\n");
+          .containsPattern("\n# millrace check, \\w+: .*\n(# .*\n){0,2}# \\Q" + line + "\\E\n");
     }
     assertThat(directives())
         .endsWith("maxmemory 1gb", "rdbcompression yes", "aof-retention-size 5gb");
@@ -196,6 +204,92 @@ class WriteConfigTest {
   }
 
   @Test
+  void anEmptyBindIsTheDefaultBeforeRedis7() throws IOException {
+    convert(running("redis_version:6.2.6", List.of(), "bind", ""));
+
+    assertThat(directives()).isEmpty();
+  }
+
+  @Test
+  void aProtectionIsWrittenEvenIfItIsTheDefaultOfTheSource() throws IOException {
+    convert(
+        running(
+            "valkey_version:9.1.0",
+            List.of(),
+            "protected-mode",
+            "yes",
+            "hide-user-data-from-log",
+            "yes"));
+
+    assertThat(directives()).containsExactly("hide-user-data-from-log yes", "protected-mode yes");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "old, on nopass, requirepass",
+    "old, on #NEW, masterauth",
+    "new, off #NEW, masterauth",
+    "'', on #NEW, masterauth",
+    "'', off nopass, masterauth"
+  })
+  void aRequirepassThatIsNotTheLoginOfTheSourceGivesAdviceAndNoMasterauth(
+      String requirepass, String rules, String subject) throws IOException {
+    String hash = Passwords.hash("new".getBytes(ISO_8859_1));
+    String user = "user default " + rules.replace("NEW", hash) + " ~* &* +@all";
+
+    Report report = convert(running("", List.of(user), "requirepass", requirepass));
+
+    assertThat(loaded().replication.masterauth.isSet()).isFalse();
+    assertThat(written()).contains("# millrace check, on " + subject);
+    assertThat(report.json()).contains("\"topic\":\"" + subject);
+  }
+
+  @Test
+  void aSourceThatIsReachedOverTlsIsReplicatedSoAndItsFilesAreTried() throws IOException {
+    String file = directory.resolve("tls.pem").toString();
+    List<String> values =
+        List.of(
+            "port",
+            "0",
+            "tls-port",
+            "6379",
+            "tls-cert-file",
+            file,
+            "tls-key-file",
+            file,
+            "tls-ca-cert-file",
+            file);
+    RunningConfig source = new RunningConfig(values, new InfoText(""), List.of(), true);
+
+    assertThat(convert(source).verdict()).isEqualTo(Report.Verdict.INCOMPLETE);
+    assertThat(directives()).contains("tls-replication yes");
+
+    Files.delete(target());
+    Files.writeString(Path.of(file), "not a certificate");
+    assertThat(convert(source).verdict()).isEqualTo(Report.Verdict.INCOMPATIBLE);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"appendonly no,appendonlydir", "hz 20,appendonlydir", "appendonly no,appendonly.aof"})
+  void anAofThatRedisIgnoresGivesNoFileUntilItIsMovedAway(String line, String name)
+      throws IOException {
+    Path aof = Files.createFile(directory.resolve(name));
+    String content = "dir " + directory + "\n" + line + "\n";
+
+    CommandLineRun run = convert(content);
+
+    assertThat(run.status()).isEqualTo(1);
+    assertThat(run.err()).contains(aof.toString());
+    assertThat(target()).doesNotExist();
+    assertThat(convert(content + "appendonly yes").status()).isZero();
+
+    Files.delete(target());
+    Files.delete(aof);
+    assertThat(convert(content).status()).isZero();
+    assertThat(written().replace("\n#", "")).contains("Move any old AOF");
+  }
+
+  @Test
   void aValueOfAServerThatMillraceLacksIsAnObstacleOnceItIsInTheFile() throws IOException {
     assertThat(convertValues("appendfsync", "later").verdict())
         .isEqualTo(Report.Verdict.INCOMPATIBLE);
@@ -245,9 +339,7 @@ class WriteConfigTest {
     Report cluster = Report.ofCluster("a", masters);
     cluster.next("server", "millrace.conf");
 
-    new RunningConfig(List.of(), false, List.of())
-        .draft("a", Duration.ofHours(1), cluster)
-        .write(target(), cluster);
+    running("", List.of()).draft("a", Duration.ofHours(1), cluster).write(target(), cluster);
 
     assertThat(directives()).containsExactly("aof-retention-size 4gb");
   }

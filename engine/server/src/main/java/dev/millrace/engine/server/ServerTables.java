@@ -99,7 +99,7 @@ public final class ServerTables implements AutoCloseable {
   }
 
   /** Throws what a start would throw for the TLS directives and their files. */
-  public void tryTls(Config config) throws IOException {
+  public static void tryTls(Config config) throws IOException {
     TlsDirectives tls = new TlsDirectives(config);
     tls.prepare();
     tls.close();

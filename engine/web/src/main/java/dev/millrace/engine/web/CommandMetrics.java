@@ -5,13 +5,11 @@ import static dev.millrace.engine.web.Exposition.labels;
 import dev.millrace.engine.protocol.PrometheusText.MetricType;
 import io.prometheus.metrics.model.snapshots.ClassicHistogramBuckets;
 import io.prometheus.metrics.model.snapshots.Labels;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /**
- * Calls, errors and latency of commands.
+ * Calls and latency of commands.
  *
  * @param histograms the reply to LATENCY HISTOGRAM
  * @param spikes the reply to LATENCY LATEST
@@ -21,20 +19,6 @@ import java.util.Set;
 record CommandMetrics(
     InfoReply info, Reply histograms, Reply spikes, Reply slowCount, Reply lastSlow)
     implements Metrics.Source {
-  /**
-   * The only error codes that are exported as metric labels. Any other code was chosen by a script,
-   * and could reveal key names.
-   */
-  private static final Set<String> ERROR_CODES =
-      Set.of(
-          """
-          ASK BUSY BUSYGROUP BUSYKEY CLUSTERDOWN CROSSSLOT DENIED ERR EXECABORT INPROG INVALIDOBJ
-          IOERR LOADING MASTERDOWN MISCONF MOVED NOAUTH NOGOODSLAVE NOGROUP NOMASTERLINK NOPERM
-          NOPROTO NOQUORUM NOREPLICAS NOSCRIPT NOTBUSY OOM READONLY TRYAGAIN UNBLOCKED UNCOMMITTED
-          UNKILLABLE WRONGPASS WRONGTYPE
-          """
-              .split("\\s+"));
-
   @Override
   public void addTo(Exposition out) {
     Map<String, InfoReply> percentiles = info.named("latency_percentiles_usec_");
@@ -51,7 +35,6 @@ record CommandMetrics(
             histogram(out, labels, buckets, calls);
           }
         });
-    errors(out);
     spikes.items().forEach(spike -> spike(out, spike.items()));
     slowlog(out);
   }
@@ -118,20 +101,6 @@ record CommandMetrics(
         labels,
         buckets.bucket(Double.POSITIVE_INFINITY, 0).build(),
         calls.decimal("usec"));
-  }
-
-  private void errors(Exposition out) {
-    Map<String, Long> counts = new HashMap<>();
-    info.named("errorstat_")
-        .forEach((code, errors) ->
-            counts.merge(
-                ERROR_CODES.contains(code) ? code : "other", errors.number("count"), Long::sum));
-    counts.forEach((code, count) ->
-        out.counter(
-            "redis_errors_total",
-            "Error replies by code.",
-            labels("err", code),
-            count.doubleValue()));
   }
 
   private static void spike(Exposition out, List<Reply> spike) {

@@ -16,6 +16,10 @@ enum Condition {
       "Keep clients away from the former master, and make it a replica of the promoted standby. See"
           + " \"When the first site returns\" in docs/standby.md."),
   MASTER_REFUSES_WRITES(Severity.CRITICAL, 1, "Remove that cause. See docs/troubleshooting.md."),
+  OUT_OF_MEMORY(
+      Severity.CRITICAL,
+      0,
+      "Raise maxmemory, or delete keys: a volatile-* policy evicts only those with a TTL. If maxmemory is not reached, the clients' error names the limit."),
   AOF_WRITE_FAILING(
       Severity.CRITICAL, 0, "Free space on the volume, or repair the disk. See the server log."),
   AOF_NEEDS_REPAIR(
@@ -46,6 +50,10 @@ enum Condition {
       Severity.WARNING,
       2,
       "Check the master, the network and masterauth. master_link_down_reason in INFO replication gives the cause."),
+  REPLICA_DIFFERS(
+      Severity.WARNING,
+      5,
+      "Send clients elsewhere until it has had a full sync. If it takes none, its server log says why: see \"A replica repairs itself\" in docs/full-sync.md."),
   REPLICA_RETURN_STALLED(Severity.WARNING, 5, "Check the link, and the master's server log."),
   REPLICA_STALE(Severity.WARNING, 5, Condition.LAG_REMEDY),
   REPLICA_LAGGING(Severity.WARNING, 5, Condition.LAG_REMEDY),

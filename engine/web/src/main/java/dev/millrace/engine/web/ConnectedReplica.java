@@ -15,15 +15,23 @@ record ConnectedReplica(InfoReply line, long maxStalenessSeconds) implements Met
     return line.is("state", "online");
   }
 
-  /** Whether a return with the base first goes well, so that its lag is no fault. */
-  boolean isReturning() {
-    return line.is("returning", "loading")
-        || (line.is("returning", "fetching") && line.value("catch_up_seconds") >= 0);
+  /** A backup or a slot import announces no port. */
+  boolean isServer() {
+    return !line.is("port", "0");
+  }
+
+  /** Whether it is a server that should be current, which one that loads a base cannot be. */
+  boolean isFollowing() {
+    return isServer() && isOnline() && !line.is("returning", "loading");
+  }
+
+  boolean isFetching() {
+    return line.is("returning", "fetching");
   }
 
   boolean isStale() {
     long limit = maxStalenessSeconds == 0 ? STALENESS_SECONDS_WITHOUT_LIMIT : maxStalenessSeconds;
-    return isOnline() && !isReturning() && line.value("lag_seconds") > limit;
+    return isFollowing() && line.value("lag_seconds") > limit;
   }
 
   /** Whether it has just got a base, so that its lag and the trend of that say little yet. */
@@ -37,7 +45,7 @@ record ConnectedReplica(InfoReply line, long maxStalenessSeconds) implements Met
       return "loading the base";
     } else if (!isOnline()) {
       return "full sync";
-    } else if (isStale()) {
+    } else if (isStale() && !isFetching()) {
       return "stale";
     } else if (!line.is("catch_up_seconds", "0")) {
       return "behind";
@@ -50,14 +58,14 @@ record ConnectedReplica(InfoReply line, long maxStalenessSeconds) implements Met
     Labels labels = ReplicationMetrics.address(line);
     out.gauge(
         "millrace_replica_stale",
-        "1 if the replica is online, is not returning, and lags by more than replica-max-staleness.",
+        "1 if the replica is an online server that loads no base, and lags by more than replica-max-staleness.",
         labels,
         isStale() ? 1 : 0);
     out.gauge(
-        "millrace_replica_returning",
-        "1 while the replica loads a base that comes first, or gains on the stream after it.",
-        labels,
-        isReturning() ? 1 : 0);
+        "millrace_replica_return_state",
+        "The phase of the replica's return with the base first.",
+        labels.add("state", line.has("returning") ? line.text("returning") : "none"),
+        1);
     out.gauge(
         "millrace_replica_catch_up_seconds",
         "Time until the replica has caught up; -1 while its lag is not declining.",

@@ -36,6 +36,7 @@ record Facts(
     sources.add(new ReplicationMetrics(info));
     sources.add(new HealthMetrics(startedMillis, unready.isEmpty(), unwritable.isEmpty()));
     sources.add(new ClusterMetrics(cluster));
+    sources.add(new ErrorMetrics(info));
     sources.addAll(replicas());
     masters.forEach(master -> sources.add(new SentinelMetrics(master)));
     return sources;

@@ -42,7 +42,8 @@ final class Inspector {
 
   /** Takes one sample for {@link History} and {@link Verdict}, from the sections that they need. */
   Facts activity() {
-    Facts facts = facts("INFO", "stats", "persistence", "replication", "consensus", "voter");
+    Facts facts =
+        facts("INFO", "stats", "errorstats", "persistence", "replication", "consensus", "voter");
     facts.info().fields().put(History.TIME_MILLIS, Long.toString(server.clock().wallMillis()));
     return facts;
   }

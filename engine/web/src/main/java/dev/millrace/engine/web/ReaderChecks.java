@@ -14,9 +14,15 @@ import static dev.millrace.engine.web.Wording.bytes;
 import static dev.millrace.engine.web.Wording.duration;
 
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
-/** Finds the conditions of this server's replicas and consumer groups, and of their retention. */
+/**
+ * Finds the conditions of this server's replicas and consumer groups, and of their retention.
+ *
+ * <p>Owned by: http thread.
+ */
 final class ReaderChecks {
   private static final double LAG_BYTES_MAX = 256e6;
   private static final Duration TIME_LEFT_MIN = Duration.ofMinutes(15);
@@ -25,9 +31,18 @@ final class ReaderChecks {
   /** A returning replica may reconnect, and is listed as absent meanwhile. */
   private static final Duration RECONNECTION = Duration.ofSeconds(3);
 
-  private ReaderChecks() {}
+  /** Shorter than the delay of the alerts on lag, so that a single setback fires none. */
+  private final Setbacks setbacks = new Setbacks(Duration.ofMinutes(3));
 
-  static void check(Facts facts, List<Finding> found) {
+  void sample(Facts facts) {
+    Map<String, Double> catchUpSeconds = new HashMap<>();
+    for (ConnectedReplica replica : facts.replicas()) {
+      catchUpSeconds.put(address(replica.line()), replica.line().value("catch_up_seconds"));
+    }
+    setbacks.sample(catchUpSeconds, facts.nowMillis());
+  }
+
+  void check(Facts facts, List<Finding> found) {
     InfoReply info = facts.info();
     facts.replicas().forEach(replica -> checkConnected(replica, info, found));
     info.numbered("absent_replica").forEach(replica -> found.add(ofAbsent(replica)));
@@ -41,7 +56,8 @@ final class ReaderChecks {
       }
     }
     double coveredSeconds = info.value("log_retention_seconds");
-    if (isBelow(coveredSeconds, RETENTION_MIN)) {
+    boolean isAofInMemory = info.is("aof_enabled", "0") && info.is("log_retention_bytes", "0");
+    if (isBelow(coveredSeconds, RETENTION_MIN) && !isAofInMemory) {
       // On a new server, the forecast is too short after a burst.
       found.add(
           new Finding(
@@ -52,15 +68,15 @@ final class ReaderChecks {
     }
   }
 
-  private static void checkConnected(
-      ConnectedReplica replica, InfoReply info, List<Finding> found) {
+  private void checkConnected(ConnectedReplica replica, InfoReply info, List<Finding> found) {
     InfoReply line = replica.line();
     String name = address(line);
     double unacknowledged = info.value("master_repl_offset") - line.value("offset");
-    if (replica.isStale()) {
+    boolean isReturningWell = replica.isFetching() && !setbacks.hasRecent(name);
+    if (replica.isStale() && !isReturningWell) {
       found.add(lag(REPLICA_STALE, replica));
     }
-    if (replica.isOnline() && !replica.isReturning() && unacknowledged > LAG_BYTES_MAX) {
+    if (replica.isFollowing() && !isReturningWell && unacknowledged > LAG_BYTES_MAX) {
       found.add(lag(REPLICA_LAGGING, replica));
     }
     if (isBelow(line.value("left_seconds"), TIME_LEFT_MIN)) {
@@ -70,7 +86,7 @@ final class ReaderChecks {
       found.add(
           new Finding(LAGGING_REPLICA_AT_RISK, text).about(name).expectedIf(replica.isSettling()));
     }
-    if (line.has("returning") || !replica.isOnline()) {
+    if (replica.isServer() && (line.has("returning") || !replica.isOnline())) {
       String phase =
           switch (line.text("returning")) {
             case "loading" -> "is returning, step 1 of 2: it loads the base";

@@ -2,6 +2,7 @@ package dev.millrace.engine.web;
 
 import static dev.millrace.engine.web.Condition.MASTER_LINK_DOWN;
 import static dev.millrace.engine.web.Condition.REPLICA_DATA_STALE;
+import static dev.millrace.engine.web.Condition.REPLICA_DIFFERS;
 import static dev.millrace.engine.web.Condition.REPLICA_LACKS_HISTORY;
 import static dev.millrace.engine.web.Condition.REPLICA_NOT_CATCHING_UP;
 import static dev.millrace.engine.web.Condition.REPLICA_RETURNING;
@@ -13,6 +14,7 @@ import static dev.millrace.engine.web.Wording.duration;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Finds the conditions of a server that follows a master.
@@ -21,9 +23,11 @@ import java.util.List;
  */
 final class ReplicaChecks {
   private static final double STALLED_BYTES_PER_SECOND = 1000;
+  private static final String SELF = "";
 
   private final RecentGrowth received =
       new RecentGrowth("total_net_repl_input_bytes", Duration.ofMinutes(2));
+  private final Setbacks setbacks = new Setbacks(Duration.ofMinutes(5));
 
   /** Whether the server is loading, or is a replica whose first connection has not failed yet. */
   static boolean isStarting(InfoReply info) {
@@ -34,6 +38,7 @@ final class ReplicaChecks {
 
   void sample(Facts facts) {
     received.sample(facts);
+    setbacks.sample(Map.of(SELF, facts.info().value("master_catch_up_seconds")), facts.nowMillis());
   }
 
   void check(InfoReply info, List<Finding> found) {
@@ -41,6 +46,12 @@ final class ReplicaChecks {
       found.add(
           new Finding(
               REPLICA_STUCK, "This replica has stopped at a command that it cannot execute."));
+    }
+    if (info.is("repl_differs", "1")) {
+      found.add(
+          new Finding(
+              REPLICA_DIFFERS,
+              "A write of its master failed on this replica, so its data differs."));
     }
     if (info.is("repl_skip_state", "loading")) {
       checkBase(info, found);
@@ -73,23 +84,31 @@ final class ReplicaChecks {
     }
   }
 
-  private static void checkAge(InfoReply info, List<Finding> found) {
-    double catchUpSeconds = info.value("master_catch_up_seconds");
-    if (!info.is("master_data_stale", "1") || (isFetching(info) && catchUpSeconds >= 0)) {
+  private void checkAge(InfoReply info, List<Finding> found) {
+    if (!info.is("master_data_stale", "1")) {
       return;
     }
-    boolean isSettling = isStarting(info) || isFetching(info);
-    double ageMillis = info.value("master_data_age_ms");
-    String age = ageMillis < 0 ? "of unknown age" : "up to " + duration(ageMillis / 1000) + " old";
-    String outlook =
-        catchUpSeconds > 0 ? " It catches up in about " + duration(catchUpSeconds) + "." : "";
-    found.add(
-        new Finding(REPLICA_DATA_STALE, "The data of this replica is " + age + "." + outlook)
-            .expectedIf(isSettling));
-    if (catchUpSeconds == -1 && info.is("master_link_status", "up")) {
+    double catchUpSeconds = info.value("master_catch_up_seconds");
+    if (!isFetching(info)) {
+      double ageMillis = info.value("master_data_age_ms");
+      String age =
+          ageMillis < 0 ? "of unknown age" : "up to " + duration(ageMillis / 1000) + " old";
+      String outlook =
+          catchUpSeconds > 0 ? " It catches up in about " + duration(catchUpSeconds) + "." : "";
       found.add(
-          new Finding(REPLICA_NOT_CATCHING_UP, "This replica does not gain on its master.")
-              .expectedIf(isSettling));
+          new Finding(REPLICA_DATA_STALE, "The data of this replica is " + age + "." + outlook)
+              .expectedIf(isStarting(info)));
+    }
+    boolean isGaining = catchUpSeconds != -1;
+    if (info.is("master_link_status", "up")
+        && (!isGaining || (isFetching(info) && setbacks.hasRecent(SELF)))) {
+      String text =
+          isGaining
+              ? "This replica is stale. It gains on its master now, but has done so for less than 5 minutes."
+              : "This replica is stale, and does not gain on its master.";
+      found.add(
+          new Finding(REPLICA_NOT_CATCHING_UP, text)
+              .expectedIf(isStarting(info) || isFetching(info)));
     }
   }
 

@@ -9,6 +9,7 @@ import static dev.millrace.engine.web.Condition.FSYNC_HANGS;
 import static dev.millrace.engine.web.Condition.MASTER_REFUSES_WRITES;
 import static dev.millrace.engine.web.Condition.MEMORY_NEAR_LIMIT;
 import static dev.millrace.engine.web.Condition.NOT_READY;
+import static dev.millrace.engine.web.Condition.OUT_OF_MEMORY;
 import static dev.millrace.engine.web.Condition.REJECTS_CONNECTIONS;
 import static dev.millrace.engine.web.Condition.SNAPSHOT_FAILING;
 import static dev.millrace.engine.web.Condition.WRITES_WAIT_FOR_DISK;
@@ -32,12 +33,15 @@ final class ServerChecks {
 
   private final RecentGrowth rejections =
       new RecentGrowth("rejected_connections", Duration.ofMinutes(5));
+  private final RecentGrowth oomErrors =
+      new RecentGrowth(ErrorMetrics::oomErrors, Duration.ofMinutes(5));
   private final RecentGrowth badFiles = new RecentGrowth("aof_bad_files", Duration.ofHours(1));
   private final RecentGrowth stalledMicros =
       new RecentGrowth("write_stall_total_microseconds", Duration.ofMinutes(5));
 
   void sample(Facts facts) {
-    List.of(rejections, badFiles, stalledMicros).forEach(counter -> counter.sample(facts));
+    List.of(rejections, oomErrors, badFiles, stalledMicros)
+        .forEach(counter -> counter.sample(facts));
   }
 
   void check(Facts facts, List<Finding> found) {
@@ -73,6 +77,14 @@ final class ServerChecks {
               MEMORY_NEAR_LIMIT,
               "The data takes %s of %s. At that limit, a master refuses writes."
                   .formatted(bytes(used), bytes(limit))));
+    }
+    if (oomErrors.total() > 0) {
+      found.add(
+          new Finding(
+              OUT_OF_MEMORY,
+              "Commands refused with OOM in the last 5 minutes: "
+                  + (long) oomErrors.total()
+                  + "."));
     }
     if (rejections.total() > 0) {
       found.add(

@@ -27,12 +27,14 @@ final class Verdict {
 
   private final ServerChecks server = new ServerChecks();
   private final ReplicaChecks replica = new ReplicaChecks();
+  private final ReaderChecks readers = new ReaderChecks();
   private Map<Key, Long> sinceMillis = Map.of();
 
   /** Records the counters, and since when each condition holds. Called once a second. */
   void sample(Facts facts) {
     server.sample(facts);
     replica.sample(facts);
+    readers.sample(facts);
     Map<Key, Long> holding = new HashMap<>();
     findings(facts).forEach(finding -> holding.put(new Key(finding), since(finding, facts)));
     sinceMillis = holding;
@@ -43,7 +45,7 @@ final class Verdict {
     List<Finding> found = new ArrayList<>();
     server.check(facts, found);
     replica.check(facts.info(), found);
-    ReaderChecks.check(facts, found);
+    readers.check(facts, found);
     FailoverChecks.check(facts, found);
     return found;
   }

@@ -116,6 +116,10 @@ class MetricsTest {
     Reply lastSlow = reply("*1 *4 :41 :1700 :500000 *2 +GET +secret");
     String command = "{cmd=\"config|get\"";
 
+    assertThat(scrape(new ErrorMetrics(info)))
+        .contains("redis_errors_total{err=\"OOM\"} 2", "redis_errors_total{err=\"other\"} 6")
+        .noneMatch(line -> line.matches("(?i).*secret.*"));
+    assertThat(scrape(new ErrorMetrics(info("")))).contains("redis_errors_total{err=\"OOM\"} 0");
     assertThat(scrape(new CommandMetrics(info, histograms, spikes, reply(":6"), lastSlow)))
         .contains(
             "redis_commands_total" + command + "} 3",
@@ -126,8 +130,6 @@ class MetricsTest {
             "redis_commands_latencies_usec_bucket" + command + ",le=\"2.0\"} 1",
             "redis_commands_latencies_usec_bucket" + command + ",le=\"16.0\"} 3",
             "redis_commands_latencies_usec_count" + command + "} 3",
-            "redis_errors_total{err=\"OOM\"} 2",
-            "redis_errors_total{err=\"other\"} 6",
             "redis_latency_spike_duration_seconds{event_name=\"command\"} 0.25",
             "redis_slowlog_length 6",
             "redis_slowlog_last_id 41",

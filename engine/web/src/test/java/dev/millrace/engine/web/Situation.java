@@ -14,11 +14,14 @@ import java.util.regex.Pattern;
  * A lasting state of a server, and the faults that it has.
  *
  * @param fields those of INFO and CLUSTER INFO, separated by spaces; a later one replaces an
- *     earlier one. {@code +7} grows by 7 a minute. {@code unready}, {@code unwritable}, {@code
- *     staleness} and the fields of {@link #monitored} stand for the other facts
+ *     earlier one. {@code +7} grows by 7 a minute, and {@code [1|2]} is each value in turn for a
+ *     minute. {@code unready}, {@code unwritable}, {@code staleness} and the fields of {@link
+ *     #monitored} stand for the other facts
  */
 record Situation(String fields, Set<Condition> faults) {
   private static final Pattern GROWING = Pattern.compile("\\+(\\d+)");
+
+  private static final Pattern ALTERNATING = Pattern.compile("\\[(.+?)]");
 
   static final String MASTER = "role:master loading:0 master_repl_offset:900000000 ";
   static final String REPLICA =
@@ -48,6 +51,13 @@ record Situation(String fields, Set<Condition> faults) {
         GROWING
             .matcher(fields)
             .replaceAll(rate -> Long.toString(Long.parseLong(rate.group(1)) * elapsed.toMinutes()));
+    text =
+        ALTERNATING
+            .matcher(text)
+            .replaceAll(each -> {
+              String[] values = each.group(1).split("\\|", -1);
+              return values[(int) (elapsed.toMinutes() % values.length)];
+            });
     InfoReply info = InfoReply.parse(text.replace(" ", "\r\n"));
     Map<String, String> cluster = new LinkedHashMap<>(info.fields());
     cluster.keySet().removeIf(field -> !field.startsWith("cluster_"));

@@ -19,9 +19,11 @@ import static dev.millrace.engine.web.Condition.NOT_READY;
 import static dev.millrace.engine.web.Condition.NO_LEADER;
 import static dev.millrace.engine.web.Condition.NO_NODE_TO_SPARE;
 import static dev.millrace.engine.web.Condition.NO_VOTER_TO_SPARE;
+import static dev.millrace.engine.web.Condition.OUT_OF_MEMORY;
 import static dev.millrace.engine.web.Condition.REJECTS_CONNECTIONS;
 import static dev.millrace.engine.web.Condition.REPLICA_ABSENT;
 import static dev.millrace.engine.web.Condition.REPLICA_DATA_STALE;
+import static dev.millrace.engine.web.Condition.REPLICA_DIFFERS;
 import static dev.millrace.engine.web.Condition.REPLICA_LACKS_HISTORY;
 import static dev.millrace.engine.web.Condition.REPLICA_LAGGING;
 import static dev.millrace.engine.web.Condition.REPLICA_NOT_CATCHING_UP;
@@ -65,6 +67,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Holds the status page's verdict and docs/alerts.yml together. */
 class VerdictTest {
@@ -79,6 +82,15 @@ class VerdictTest {
       STALE + "repl_skip_state:loading master_link_status:down unready:base ";
   private static final String LEADER =
       MASTER + "consensus_state:leading consensus_nodes:3 consensus_members:3 ";
+
+  private static final String FETCHING = STALE + "repl_skip_state:fetching log_covers_replicas:0 ";
+  private static final String FETCHER = CONNECTED + FAR_BEHIND + ",returning=fetching";
+
+  /** The catch-up time of a replica that gains only in the lulls of the writes. */
+  private static final String IN_LULLS = "[-1|9|9]";
+
+  /** That of a replica that gains from its third minute on. */
+  private static final String SOON = "[-1|-1" + "|9".repeat(MINUTES) + "]";
 
   /** Each condition, on both sides of its threshold and with its exceptions. */
   static Stream<Situation> situations() {
@@ -95,7 +107,10 @@ class VerdictTest {
         Situation.of(memory + "used_memory:91", MEMORY_NEAR_LIMIT),
         Situation.of(memory + "used_memory:91 maxmemory:0"),
         Situation.of(memory + "used_memory:91 maxmemory_policy:allkeys-lru"),
-        Situation.of(MASTER + "rejected_connections:5 aof_bad_files:1"),
+        Situation.of(MASTER + "rejected_connections:5 aof_bad_files:1 errorstat_OOM:count=5"),
+        Situation.of(
+            memory + "used_memory:100 maxmemory_policy:volatile-lru errorstat_OOM:count=+1",
+            OUT_OF_MEMORY),
         Situation.of(MASTER + "rejected_connections:+1", REJECTS_CONNECTIONS),
         Situation.of(MASTER + "aof_bad_files:+1", AOF_FILE_BAD),
         Situation.of(MASTER + "tls_cert_expires_in_seconds:1209600"),
@@ -112,7 +127,6 @@ class VerdictTest {
   }
 
   private static List<Situation> ofReplicas() {
-    String fetching = STALE + "repl_skip_state:fetching log_covers_replicas:0 ";
     String notGaining = "master_catch_up_seconds:-1 ";
     return List.of(
         Situation.of(REPLICA),
@@ -124,14 +138,18 @@ class VerdictTest {
             STALE + notGaining + "master_link_status:down", REPLICA_DATA_STALE, MASTER_LINK_DOWN),
         Situation.of(LOADING + "total_net_repl_input_bytes:+61000"),
         Situation.of(LOADING + "total_net_repl_input_bytes:+59000", REPLICA_RETURN_STALLED),
-        Situation.of(fetching),
-        Situation.of(fetching + notGaining, REPLICA_DATA_STALE, REPLICA_NOT_CATCHING_UP),
+        Situation.of(FETCHING),
+        Situation.of(FETCHING + notGaining, REPLICA_NOT_CATCHING_UP),
+        Situation.of(FETCHING + "master_catch_up_seconds:" + IN_LULLS, REPLICA_NOT_CATCHING_UP),
+        Situation.of(FETCHING + "master_catch_up_seconds:" + SOON),
+        Situation.of(REPLICA + "repl_differs:1", REPLICA_DIFFERS),
         Situation.of(REPLICA + "log_covers_replicas:0", REPLICA_LACKS_HISTORY),
         Situation.of(REPLICA + "log_covers_replicas:0 slave_priority:0"));
   }
 
   private static List<Situation> ofReaders() {
     String group = MASTER + "change_stream_group0:name=g,pending=0,behind_bytes=";
+    String keepsNothing = MASTER + "log_retention_seconds:0 log_retention_bytes:0 ";
     return List.of(
         Situation.of(CONNECTED + ",lag_seconds=10,offset=644000000,left_seconds=900"),
         Situation.of(CONNECTED + ",lag_seconds=11", REPLICA_STALE),
@@ -147,6 +165,10 @@ class VerdictTest {
             CONNECTED + FAR_BEHIND + ",catch_up_seconds=-1,returning=fetching",
             REPLICA_STALE,
             REPLICA_LAGGING),
+        Situation.of(FETCHER + ",catch_up_seconds=" + IN_LULLS, REPLICA_STALE, REPLICA_LAGGING),
+        Situation.of(FETCHER + ",catch_up_seconds=" + SOON),
+        Situation.of(CONNECTED + FAR_BEHIND + ",port=0"),
+        Situation.of(CONNECTED + ",port=0,left_seconds=899", LAGGING_REPLICA_AT_RISK),
         Situation.of(ABSENT),
         Situation.of(ABSENT + ",left_seconds=900"),
         Situation.of(ABSENT + ",left_seconds=899", ABSENT_REPLICA_AT_RISK),
@@ -154,6 +176,8 @@ class VerdictTest {
         Situation.of(MASTER + "log_retention_seconds:-1"),
         Situation.of(MASTER + "log_retention_seconds:3600"),
         Situation.of(MASTER + "log_retention_seconds:3599", RETENTION_TOO_SHORT),
+        Situation.of(keepsNothing + "aof_enabled:0"),
+        Situation.of(keepsNothing + "aof_enabled:1", RETENTION_TOO_SHORT),
         Situation.of(group + "256000000"),
         Situation.of(group + "256000001", CONSUMER_GROUP_LAGGING));
   }
@@ -264,16 +288,7 @@ class VerdictTest {
     }
     List<Map<String, String>> series = new ArrayList<>();
     values.forEach((name, samples) -> series.add(Map.of("series", name, "values", samples)));
-    Object firing =
-        Map.of(
-            "expr",
-            "count by (alertname) (ALERTS{alertstate=\"firing\"})",
-            "eval_time",
-            MINUTES + "m",
-            "exp_samples",
-            situation.faults().stream()
-                .map(each -> Map.of("labels", "{alertname=\"" + each.alert() + "\"}", "value", 1))
-                .toList());
+    String firing = "ALERTS{alertstate=\"firing\"}";
     return Map.of(
         "name",
         situation.fields(),
@@ -282,7 +297,34 @@ class VerdictTest {
         "input_series",
         series,
         "promql_expr_test",
-        List.of(firing));
+        List.of(
+            expectation(firing, situation),
+            // No other alert has fired on the way.
+            expectation("max_over_time(" + firing + "[1h])", situation)));
+  }
+
+  private static Object expectation(String alerts, Situation situation) {
+    return Map.of(
+        "expr",
+        "count by (alertname) (" + alerts + ")",
+        "eval_time",
+        MINUTES + "m",
+        "exp_samples",
+        situation.faults().stream()
+            .map(each -> Map.of("labels", "{alertname=\"" + each.alert() + "\"}", "value", 1))
+            .toList());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {FETCHING + "master_catch_up_seconds:", FETCHER + ",catch_up_seconds="})
+  void aReturnTurnsAndStaysRedOnlyIfItKeepsFailingToGain(String fields) {
+    for (int minute = 0; minute <= MINUTES; minute++) {
+      assertThat(entries(fields + SOON, minute)).allMatch(each -> each.severity() == Severity.NOTE);
+    }
+    for (int minute = 10; minute <= MINUTES; minute++) {
+      assertThat(entries(fields + IN_LULLS, minute).getFirst().severity())
+          .isEqualTo(Severity.WARNING);
+    }
   }
 
   @Test
