@@ -157,9 +157,9 @@ class MonitoringTest {
 
   private void failedWrite() throws Exception {
     Node master = start(new Node(), "enable-debug-command yes");
-    // With this directive it does not repair itself.
-    Node replica = start(new Node(), "repl-sync-less yes\nreplicaof 127.0.0.1 " + master.port());
-    check(replica, "redis_master_link_up 1");
+    // A delayed replica does not repair itself.
+    Node replica = start(new Node(), "repl-apply-delay 1\nreplicaof 127.0.0.1 " + master.port());
+    check(replica, "\nredis_master_link_up 1");
     try (RespClient client = RespClient.connect(master.port())) {
       client.text("SET", "key", "value");
       client.text("DEBUG", "REPLICATE", "INCR", "key");
