@@ -26,9 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps Sentinels from demoting a server with priority 0 that an operator has promoted. They never
- * promote such a server, so they take it for a stray master, and would roll back its writes (law
- * L5). The file {@code <AOF directory>.promoted} carries that state through a restart.
+ * Keeps Sentinels from demoting a server with priority 0 that an operator has promoted. They have
+ * not promoted it, so they take it for a stray master, and would roll back its writes (law L5). The file {@code <AOF directory>.promoted} carries that state through a restart.
  *
  * <p>Owned by: executor thread.
  */
@@ -41,6 +40,12 @@ public final class PromotedStandby implements AutoCloseable {
   /** A Sentinel tries again every 10 to 20 s, for as long as its own master is up. */
   private static final long TWO_MASTERS_MILLIS = 60_000;
 
+  /**
+   * A stock Sentinel reads no priority from a master, so after its restart it could elect this one,
+   * and its hellos would then end the protection. It skips a server whose link is down this long.
+   */
+  private static final long UNELECTABLE_LINK_DOWN_SECONDS = Integer.MAX_VALUE;
+
   private final Config config;
   private final Call running;
   private final Clients clients;
@@ -51,6 +56,7 @@ public final class PromotedStandby implements AutoCloseable {
   private final Cooldown sinceRefusal = new Cooldown(TWO_MASTERS_MILLIS);
   private boolean isProtected;
   private boolean hasFile;
+  private boolean isLoaded;
   private String otherMaster = "";
   private long refusals;
 
@@ -91,6 +97,7 @@ public final class PromotedStandby implements AutoCloseable {
 
   /** Called once the dataset is loaded. */
   void loaded() {
+    isLoaded = true;
     // The first hello after a restart does not show that all Sentinels agree.
     sinceDissent.start(clockMillis.getAsLong());
     if (config.replication.replicaof.value().isSet()) {
@@ -167,7 +174,7 @@ public final class PromotedStandby implements AutoCloseable {
    * still names another. An operator reconfigures them one at a time.
    */
   void published(Call call) {
-    Connection from = isProtected ? call.client().connection() : null;
+    Connection from = isProtected && isLoaded ? call.client().connection() : null;
     ReplicaOf master = from == null ? null : SentinelRequests.masterInHello(call);
     if (from == null || master == null) {
       return;
@@ -219,6 +226,9 @@ public final class PromotedStandby implements AutoCloseable {
   /** Writes a master's INFO fields. */
   void write(InfoWriter out) {
     out.field("promoted_by_hand", isProtected);
+    if (isProtected) {
+      out.field("master_link_down_since_seconds", UNELECTABLE_LINK_DOWN_SECONDS);
+    }
     out.field("refused_demotions", refusals);
     out.field("two_masters", hasOtherMaster());
     if (hasOtherMaster()) {

@@ -195,7 +195,7 @@ public final class ReplicationCommands implements CommandGroup {
 
   private void psync(Call call) {
     long firstByte = call.longArgument(2);
-    if (call.argc() > 3 && call.is(3, FAILOVER)) {
+    if (call.argc() > 3 && call.is(3, FAILOVER) && !hasTakenOver(call.text(1), firstByte - 1)) {
       takeOver(call);
     }
     refuseWithoutStream();
@@ -210,6 +210,18 @@ public final class ReplicationCommands implements CommandGroup {
 
   private boolean hasAllData() {
     return !role.isReplica() || role.facts().content() == ReplicaFacts.Content.COMPLETE;
+  }
+
+  /**
+   * Whether this master continues that history from exactly that offset. The former master repeats
+   * its PSYNC FAILOVER if the reply was lost, and a refusal would make it a second master.
+   */
+  private boolean hasTakenOver(String id, long offset) {
+    ReplicationId former = ReplicationId.tryParse(id);
+    return !role.isReplica()
+        && former != null
+        && offset >= 0
+        && replication.history().validUpTo(former) == offset;
   }
 
   /**

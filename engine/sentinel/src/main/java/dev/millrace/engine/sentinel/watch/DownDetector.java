@@ -20,7 +20,7 @@ final class DownDetector {
     // Treat an unrelated server at a replica's address as down, so that clients do not read from
     // it.
     boolean isDown =
-        silence(instance.link) > instance.downAfter()
+        instance.link.silence() > instance.downAfter()
             || instance.isUnrelatedReplica()
             || instance instanceof Master m && isUnusable(m);
     if (isDown && !instance.isDown) {
@@ -31,13 +31,6 @@ final class DownDetector {
       instance.scriptKillSent = false;
     }
     instance.isDown = isDown;
-  }
-
-  private long silence(Link link) {
-    if (link.pendingPingAt != Clock.NEVER) {
-      return clock.since(link.pendingPingAt);
-    }
-    return link.isBroken() ? clock.since(link.availableAt) : 0;
   }
 
   /**

@@ -96,6 +96,17 @@ final class Failover {
     this.stateSince = now;
   }
 
+  /** Whether the master may have paused its writes for this failover. */
+  boolean isHandingOver() {
+    return (handover == Handover.ASKED || handover == Handover.AGREED) && !state.hasNewMaster();
+  }
+
+  /** Whether the master's refusal to hand over ends this failover. */
+  boolean isEndedByRefusal() {
+    return handover == Handover.VETOED
+        || (cause == Cause.COORDINATED && handover == Handover.REFUSED);
+  }
+
   /** The replica that was chosen. */
   Replica chosen() {
     return Objects.requireNonNull(promoted);

@@ -14,6 +14,11 @@ final class Handovers {
   /** How long a master may pause writes. */
   private static final long MAX_PAUSE = 10_000;
 
+  /** A replica may acknowledge only once a second. */
+  private static final long MIN_PAUSE = 2_000;
+
+  private static final String UNKNOWN_COMMAND = "ERR unknown command";
+
   private static final long REPLY_TIMEOUT = 2_000;
 
   static final String MASTER_LOST = "the master has stopped replying";
@@ -65,11 +70,13 @@ final class Handovers {
             "TIMEOUT",
             Long.toString(pause(master))),
         reply -> {
-          if (failover.handover != Handover.ASKED) {
+          if (!failover.isHandingOver()) {
             return;
           }
           if (reply instanceof Reply.Failure(String why)) {
-            refuse(master, failover, why);
+            // That error repeats the name, which is a secret if the command is renamed.
+            boolean isUnknown = why.startsWith(UNKNOWN_COMMAND);
+            refuse(master, failover, isUnknown ? UNKNOWN_COMMAND + " 'FAILOVER'" : why);
             if (why.startsWith(ErrorTexts.FAILOVER_TARGET_NOT_READY)) {
               failover.handover = Handover.VETOED;
             }
@@ -86,13 +93,22 @@ final class Handovers {
     events.emit(Level.NOTICE, "-handover", master, "#" + why);
   }
 
+  /**
+   * The pause also blocks the other Sentinels' hellos and the PINGs behind them, so it must end
+   * before they take the master for down.
+   */
   private static long pause(Master master) {
-    return Math.min(MAX_PAUSE, master.settings.failoverTimeout);
+    Settings settings = master.settings;
+    return Math.min(
+        Math.clamp(settings.downAfter / 2, MIN_PAUSE, MAX_PAUSE), settings.failoverTimeout);
   }
 
-  /** Whether an accepted FAILOVER command has timed out without the replica becoming the master. */
+  /**
+   * Whether the master has outlived an accepted FAILOVER command without the replica becoming the
+   * master. One that has stopped replying is left to the failure detection.
+   */
   boolean isOverdue(Master master, Failover failover) {
-    return clock.since(failover.stateSince) > pause(master) * 2;
+    return master.link.availableAt - failover.stateSince > pause(master) * 2;
   }
 
   /**

@@ -8,7 +8,7 @@ final class InstancePoller {
   /** The INFO interval during an outage, a restart or a failover. */
   private static final long FAST_INFO_MILLIS = 1_000;
 
-  /** The INFO interval for the replica that is being promoted. */
+  /** The INFO interval for a server whose change of role is awaited. */
   private static final long PROMOTION_INFO_MILLIS = 200;
 
   private final World world;
@@ -37,9 +37,17 @@ final class InstancePoller {
       ping(instance);
     }
     if (instance.carriesHellos()
+        && !isPaused(instance)
         && clock.since(instance.helloSentAt) > clock.period(Period.PUBLISH)) {
       sendHello(instance);
     }
+  }
+
+  /** A paused master would block a hello, and behind it the PINGs and a FAILOVER ABORT. */
+  private static boolean isPaused(Instance instance) {
+    return instance instanceof Master master
+        && master.failover != null
+        && master.failover.isHandingOver();
   }
 
   private boolean isPingDue(Instance instance) {
@@ -58,6 +66,9 @@ final class InstancePoller {
       return PROMOTION_INFO_MILLIS;
     }
     boolean isReplica = server instanceof Replica;
+    if (!isReplica && failover != null && failover.target != null && failover.state.hasNewMaster()) {
+      return PROMOTION_INFO_MILLIS;
+    }
     boolean needsFastInfo =
         master.restart != null
             || isReplica && (master.isDown || master.failover != null)

@@ -88,6 +88,14 @@ final class Link {
     return commands == null || needsChannel && channel == null;
   }
 
+  /** For how many milliseconds the instance has failed to reply. */
+  long silence() {
+    if (pendingPingAt != Clock.NEVER) {
+      return clock.since(pendingPingAt);
+    }
+    return isBroken() ? clock.since(availableAt) : 0;
+  }
+
   boolean hasCommands() {
     return commands != null;
   }

@@ -89,8 +89,7 @@ final class Promotion {
     if (handovers.requestOrAwait(master, failover)) {
       return;
     }
-    if (failover.handover == Handover.VETOED
-        || (failover.cause == Failover.Cause.COORDINATED && failover.handover != Handover.AGREED)) {
+    if (failover.isEndedByRefusal()) {
       abort(master, "-failover-abort-no-handover");
       return;
     }
@@ -105,7 +104,14 @@ final class Promotion {
 
   /** Waits until the replica reports that it is a master. */
   void await(Master master, Failover failover) {
-    if (failover.handover != Handover.AGREED) {
+    Replica replica = failover.chosen();
+    if (replica.role == Role.MASTER && clock.since(replica.reportedAt) < clock.period(Period.INFO)) {
+      // That report came in TILT mode. The next one completes the promotion.
+      return;
+    }
+    if (failover.isEndedByRefusal()) {
+      abort(master, "-failover-abort-no-handover");
+    } else if (failover.handover != Handover.AGREED) {
       abortIfLate(master, failover);
     } else if (master.isDown) {
       failover.handover = Handover.REFUSED;

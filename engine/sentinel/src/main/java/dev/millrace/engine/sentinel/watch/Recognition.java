@@ -51,12 +51,15 @@ final class Recognition {
 
   private void announce(Replica replica, Membership before) {
     if (replica.membership == Membership.UNRELATED && before != Membership.UNRELATED) {
+      String advice =
+          replica.isPromotedByHand()
+              ? "it was promoted by hand, and may have the only copy (see docs/standby.md)"
+              : "to discard that data and use it as a replica, send it REPLICAOF";
       events.emit(
           Level.WARNING,
           "+unrelated-server",
           replica,
-          "#its data is not from this master, so it is left alone; to discard that data and use"
-              + " it as a replica, send it REPLICAOF");
+          "#its data is not from this master, so it is left alone; " + advice);
     } else if (replica.membership != Membership.UNRELATED && before == Membership.UNRELATED) {
       events.emit(Level.NOTICE, "-unrelated-server", replica);
     }

@@ -9,11 +9,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * {@code SENTINEL FAILOVER name TO host port}: a coordinated failover to one replica. The reply
- * waits for the outcome, so {@code OK} means that this replica is the master.
+ * waits for the outcome, so {@code OK} means that this replica is the master, and that the former master follows it.
  */
 final class TargetedFailovers {
   /** How long to wait for the target, which may have only just returned, in ping periods. */
   private static final int PATIENCE = 3;
+
+  /**
+   * How long to wait for the former master, in ping periods. {@link Corrections} must not have
+   * demoted it by then, which would hide the loss of its writes.
+   */
+  private static final int CONFIRMATION_PATIENCE = 6;
 
   /** A command that has not been answered yet. */
   private static final class Request {
@@ -25,8 +31,13 @@ final class TargetedFailovers {
     @Nullable Failover failover;
 
     long vetoedAt = Clock.NEVER;
+    long promotedAt = Clock.NEVER;
 
-    Request(Address target, long since, Consumer<Reply> onReply) {
+    /** The master that hands over. */
+    Address former;
+
+    Request(Address former, Address target, long since, Consumer<Reply> onReply) {
+      this.former = former;
       this.target = target;
       this.since = since;
       this.onReply = onReply;
@@ -61,7 +72,7 @@ final class TargetedFailovers {
       throw new Refusal(Failovers.IN_PROGRESS);
     }
     master.pollNow();
-    requests.put(master, new Request(target, clock.now(), onReply));
+    requests.put(master, new Request(master.address, target, clock.now(), onReply));
   }
 
   /** Advances each request, also in TILT mode and for a master that was removed. */
@@ -81,10 +92,11 @@ final class TargetedFailovers {
     Failover failover = request.failover;
     try {
       if (failover != null && failover.state.hasNewMaster()) {
-        return SentinelQueries.OK;
+        return confirm(master, request);
       } else if (master.link.isReleased()) {
         throw new Refusal("The master is no longer monitored; check the roles of the servers");
       } else if (failover == null) {
+        request.former = master.address;
         request.failover = beginIfFit(master, request);
       } else if (master.failover != failover) {
         if (failover.handover != Failover.Handover.VETOED || isLate(request)) {
@@ -98,6 +110,27 @@ final class TargetedFailovers {
     } catch (Refusal refusal) {
       return SentinelQueries.failure(refusal.message());
     }
+  }
+
+  /** A former master that missed the target's reply may resume, and acknowledge paused writes. */
+  private @Nullable Reply confirm(Master master, Request request) {
+    Server former =
+        master.address.isSameAs(request.former) ? master : master.replicaAt(request.former);
+    if (former != null && follows(former.report)) {
+      return SentinelQueries.OK;
+    }
+    if (request.promotedAt == Clock.NEVER) {
+      request.promotedAt = clock.now();
+    } else if (clock.since(request.promotedAt) > clock.period(Period.PING) * CONFIRMATION_PATIENCE) {
+      throw new Refusal(
+          "That replica is the master now, but the former master does not follow it yet. Check its"
+              + " INFO replication: any writes that it has accepted since will be discarded");
+    }
+    return null;
+  }
+
+  private static boolean follows(InfoReport report) {
+    return report.role() == Role.REPLICA && report.following().isLinkUp();
   }
 
   private boolean isLate(Request request) {

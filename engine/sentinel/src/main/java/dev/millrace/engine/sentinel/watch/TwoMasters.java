@@ -20,7 +20,8 @@ final class TwoMasters {
     Master master = replica.master();
     boolean isSecond =
         replica.isPromotedByHand()
-            && !replica.isDown
+            // It also counts as down if the master has returned with unrelated data.
+            && replica.link.silence() <= replica.downAfter()
             && !replica.isPromoted()
             && !master.isDown
             && master.report.role() == Role.MASTER;
