@@ -27,7 +27,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps Sentinels from demoting a server with priority 0 that an operator has promoted. They have
- * not promoted it, so they take it for a stray master, and would roll back its writes (law L5). The file {@code <AOF directory>.promoted} carries that state through a restart.
+ * not promoted it, so they take it for a stray master, and would roll back its writes (law L5). The
+ * file {@code <AOF directory>.promoted} carries that state through a restart.
  *
  * <p>Owned by: executor thread.
  */

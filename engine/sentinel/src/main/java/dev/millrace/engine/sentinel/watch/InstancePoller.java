@@ -66,7 +66,10 @@ final class InstancePoller {
       return PROMOTION_INFO_MILLIS;
     }
     boolean isReplica = server instanceof Replica;
-    if (!isReplica && failover != null && failover.target != null && failover.state.hasNewMaster()) {
+    if (!isReplica
+        && failover != null
+        && failover.target != null
+        && failover.state.hasNewMaster()) {
       return PROMOTION_INFO_MILLIS;
     }
     boolean needsFastInfo =

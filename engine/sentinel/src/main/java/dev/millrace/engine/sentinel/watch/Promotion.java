@@ -105,7 +105,8 @@ final class Promotion {
   /** Waits until the replica reports that it is a master. */
   void await(Master master, Failover failover) {
     Replica replica = failover.chosen();
-    if (replica.role == Role.MASTER && clock.since(replica.reportedAt) < clock.period(Period.INFO)) {
+    if (replica.role == Role.MASTER
+        && clock.since(replica.reportedAt) < clock.period(Period.INFO)) {
       // That report came in TILT mode. The next one completes the promotion.
       return;
     }

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * {@code SENTINEL FAILOVER name TO host port}: a coordinated failover to one replica. The reply
- * waits for the outcome, so {@code OK} means that this replica is the master, and that the former master follows it.
+ * waits for the outcome, so {@code OK} means that this replica is the master, and that the former
+ * master follows it.
  */
 final class TargetedFailovers {
   /** How long to wait for the target, which may have only just returned, in ping periods. */
@@ -121,7 +122,8 @@ final class TargetedFailovers {
     }
     if (request.promotedAt == Clock.NEVER) {
       request.promotedAt = clock.now();
-    } else if (clock.since(request.promotedAt) > clock.period(Period.PING) * CONFIRMATION_PATIENCE) {
+    } else if (clock.since(request.promotedAt)
+        > clock.period(Period.PING) * CONFIRMATION_PATIENCE) {
       throw new Refusal(
           "That replica is the master now, but the former master does not follow it yet. Check its"
               + " INFO replication: any writes that it has accepted since will be discarded");
