@@ -160,8 +160,9 @@ class StandbyUnderSentinelsTest {
         seed,
         sites -> {
           sites.replaceTheMaster();
+          // The master hands over only to a replica whose ACK has shown that it is current.
           eventually(
-              () -> sites.local.infoField("replication", "slave1").contains("lag_seconds=0,"));
+              () -> !ask(sites.local, "INFO", "replication").matches("(?s).*lag_seconds=[^0].*"));
           sites.events.clear();
           assertThat(sites.sentinels.getFirst().call("SENTINEL", "FAILOVER", "main"))
               .isEqualTo(new Reply.Status("OK"));

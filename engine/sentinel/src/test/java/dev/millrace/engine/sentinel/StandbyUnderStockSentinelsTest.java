@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.LaterPeers;
+import dev.millrace.process.ServerProcess;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -38,6 +39,23 @@ class StandbyUnderStockSentinelsTest {
         sentinel.client().call("SENTINEL", "REMOVE", "main");
         sentinel.client().call("SENTINEL", "MONITOR", "main", "127.0.0.1", standby.port(), 1);
         eventually(() -> standby.infoNumber("replication", "promoted_by_hand") == 0);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"REDIS_8", "VALKEY_9"})
+  void l5_aSentinelThatReturnsBeforeItsMasterDoesNotElectTheStandby(LaterPeers stock) {
+    try (InProcessServer standby = InProcessServer.start("--replica-priority", "0")) {
+      standby.client().text("REPLICAOF", "NO", "ONE");
+      List<String> directives =
+          List.of(
+              "monitor main 127.0.0.1 " + ServerProcess.freePort() + " 1",
+              "down-after-milliseconds main 1000",
+              "known-replica main 127.0.0.1 " + standby.port());
+      try (SentinelProcess sentinel = SentinelProcess.stock(stock, directives)) {
+        eventually(() -> sentinel.lastLines().matches("(?s).*(no-good-|\\+selected-).*"));
+        assertThat(sentinel.lastLines()).doesNotContain("+selected-");
       }
     }
   }

@@ -258,6 +258,41 @@ class PromotedStandbyTest {
 
   @Test
   @Simulated
+  void l5_aFailoverWhoseReplyIsLostLeavesOneMaster() {
+    SimulatedServer standby = promoted();
+    SimulatedServer target = SimulatedServer.start();
+    target.follow(standby);
+    standby.client().text("SET", "key", 1);
+    standby.routeTo(target).delay(Duration.ofMillis(300));
+    standby.client().text("FAILOVER", "TO", target.address(), target.port());
+    eventually(() -> target.log().contains("MASTER MODE enabled"));
+    standby.routeTo(target).reset();
+
+    eventually(() -> standby.infoField("replication", "master_failover_state").startsWith("no-"));
+    assertThat(standby.info("replication")).containsEntry("role", "slave");
+    standby.awaitEqual(target);
+    String id = target.infoField("replication", "master_replid2");
+    long next = target.infoNumber("replication", "second_repl_offset");
+    assertThat(target.client().wire("PSYNC", id, next + 1, "FAILOVER"))
+        .contains("can't be sent to a master");
+  }
+
+  @Test
+  @Simulated
+  void l5_aHelloDuringTheLoadDoesNotEndIt() {
+    SimulatedServer standby = promoted("appendonly no", "save 3600 1");
+    standby.client().text("DEBUG", "POPULATE", 1000);
+    standby.stop();
+    standby.launch("key-load-delay 10000", "loading-process-events-interval-bytes 1024");
+    sleepMillis(2000);
+    hello(standby, standby.address(), 6379);
+
+    assertThat(standby.info("persistence")).containsEntry("loading", "1");
+    assertThat(standby.info("replication")).containsEntry("promoted_by_hand", "1");
+  }
+
+  @Test
+  @Simulated
   void l5_itEndsOnlyOnceAllSentinelsMonitorTheServerAsTheMaster() {
     SimulatedServer standby = promoted();
     for (int i = 0; i < 10; i++) {

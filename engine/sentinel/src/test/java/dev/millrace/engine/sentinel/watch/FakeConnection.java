@@ -48,6 +48,8 @@ final class FakeConnection implements Connection {
       Reply reply = isOpen && server != null ? server.reply(this, command) : null;
       if (reply != null) {
         onReply.accept(reply);
+      } else if (server != null && command.getFirst().equals("FAILOVER")) {
+        server.withheld.add(onReply);
       }
     });
   }

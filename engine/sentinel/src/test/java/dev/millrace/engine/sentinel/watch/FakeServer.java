@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,9 @@ final class FakeServer {
 
   /** Reply overrides, by command name. */
   final Map<String, Function<List<String>, Reply>> replyOverrides = new HashMap<>();
+
+  /** The callbacks of the FAILOVER commands that got no reply. */
+  final List<Consumer<Reply>> withheld = new ArrayList<>();
 
   boolean isUp = true;
   boolean isSilent;

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
  * Tests SENTINEL FAILOVER of a live master, which uses the master's FAILOVER command when possible.
  */
 class HandoverTest {
-  private static final String FAILOVER_COMMAND = "FAILOVER TO 10.0.0.2 6379 TIMEOUT 5000";
+  private static final String FAILOVER_COMMAND = "FAILOVER TO 10.0.0.2 6379 TIMEOUT 2000";
   private static final String AT_MASTER = "master m 10.0.0.1 6379";
 
   private final FakeWorld world =

@@ -67,6 +67,21 @@ class RecognitionTest {
   }
 
   @Test
+  void aPromotedStandbyWithUnrelatedDataIsASecondMasterWhileItReplies() {
+    replace(MILLRACE, MILLRACE + "promoted_by_hand:1\r\n" + keys(100));
+    assertThat(isReconfigured()).isFalse();
+    assertThat(world.field("second-master", "master", "m")).endsWith(":6379");
+    assertThat(world.takeEvents("+unrelated-server"))
+        .singleElement()
+        .asString()
+        .doesNotContain("REPLICAOF");
+
+    replaced.stop();
+    world.advance(32_000);
+    assertThat(world.takeEvents("-two-masters")).hasSize(1);
+  }
+
+  @Test
   void shouldIgnoreHelloMessagesPublishedOnAnUnrelatedServer() {
     replace(MILLRACE, MILLRACE + keys(100));
     world.advance(3_000);

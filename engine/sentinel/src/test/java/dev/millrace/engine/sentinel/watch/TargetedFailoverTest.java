@@ -10,6 +10,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests SENTINEL FAILOVER with TO: it promotes that replica, or says why it promotes none. */
 class TargetedFailoverTest {
@@ -38,7 +39,7 @@ class TargetedFailoverTest {
     request("10.0.0.3 6379");
     world.advance(1_000);
     assertThat(master.takeReceived("FAILOVER"))
-        .containsExactly("FAILOVER TO 10.0.0.3 6379 TIMEOUT 10000");
+        .containsExactly("FAILOVER TO 10.0.0.3 6379 TIMEOUT 2000");
     assertThat(replies).isEmpty();
   }
 
@@ -72,7 +73,7 @@ class TargetedFailoverTest {
     world.server("10.0.0.4", 6379).follow(master);
     request("10.0.0.4 6379");
     world.advance(1_500);
-    assertThat(master.received).contains("FAILOVER TO 10.0.0.4 6379 TIMEOUT 10000");
+    assertThat(master.received).contains("FAILOVER TO 10.0.0.4 6379 TIMEOUT 2000");
   }
 
   @ParameterizedTest
@@ -127,6 +128,66 @@ class TargetedFailoverTest {
     beginHandover();
     world.advance(3_000);
     assertCompletes();
+  }
+
+  @Test
+  void aRefusalThatComesLateIsPassedOn() {
+    master.replyOverrides.put("FAILOVER", _ -> null);
+    beginHandover();
+    world.advance(2_500);
+    master.withheld.getLast().accept(new Reply.Failure("ERR FAILOVER requires connected replicas."));
+    assertFails(300, "requires connected replicas");
+  }
+
+  @Test
+  void theNameOfARenamedCommandStaysSecret() {
+    world.call("set", "m", "rename-command", "FAILOVER", "s3cret");
+    master.reply("s3cret", new Reply.Failure("ERR unknown command 's3cret', with args"));
+    world.events.clear();
+    request("10.0.0.3 6379");
+    assertFails(1_500, "unknown command 'FAILOVER'");
+    assertThat(world.events).noneMatch(event -> event.contains("s3cret"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"5000, 2500", "30000, 10000"})
+  void thePauseEndsBeforeOtherSentinelsTakeTheMasterForDown(String downAfter, String pause) {
+    world.call("set", "m", "down-after-milliseconds", downAfter);
+    request("10.0.0.3 6379");
+    world.advance(1_000);
+    assertThat(master.received).contains("FAILOVER TO 10.0.0.3 6379 TIMEOUT " + pause);
+  }
+
+  @Test
+  void aPausedMasterGetsNoHelloThatWouldBlockTheAbort() {
+    beginHandover();
+    world.advance(8_000);
+    assertThat(master.received)
+        .filteredOn(command -> command.matches("(PUBLISH|FAILOVER) .*"))
+        .startsWith("FAILOVER ABORT")
+        .hasSizeGreaterThan(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void thereIsNoOkUnlessTheFormerMasterFollows(boolean isConnecting) {
+    beginHandover();
+    target.promote();
+    if (isConnecting) {
+      master.follow(target).isLinkUp = false;
+    }
+    assertFails(7_000, "the former master does not follow it");
+  }
+
+  @Test
+  void aHandoverThatCompletesInTiltModeIsNotAborted() {
+    beginHandover();
+    world.now += 2_500;
+    master.follow(target);
+    target.promote();
+    world.advance(32_000);
+    assertThat(replies).containsExactly(SentinelQueries.OK);
+    assertThat(master.received).doesNotContain("FAILOVER ABORT");
   }
 
   @Test
