@@ -135,7 +135,10 @@ class TargetedFailoverTest {
     master.replyOverrides.put("FAILOVER", _ -> null);
     beginHandover();
     world.advance(2_500);
-    master.withheld.getLast().accept(new Reply.Failure("ERR FAILOVER requires connected replicas."));
+    master
+        .withheld
+        .getLast()
+        .accept(new Reply.Failure("ERR FAILOVER requires connected replicas."));
     assertFails(300, "requires connected replicas");
   }
 
