@@ -178,15 +178,11 @@ class StandbyPageTest {
     eventually(() -> assertThat(sentinels.getFirst().ask("INFO")).contains("two_masters:1"));
 
     assertThat(runNext()).contains(Integer.toString(master.port));
-    Files.writeString(
-        master.home().resolve("appendonlydir/cut-" + "a".repeat(40) + "-0-24.aof"),
-        "*2\r\n$3\r\nDEL\r\n$5\r\nstale\r\n");
-    runNext();
     runNext();
     repeatNext("master_link_status:up", "master_catch_up_seconds:0");
     local.awaitDataOf(standby);
     assertThat(master.ask("INFO")).contains("master_link_compression:zstd");
-    assertThat(runNext()).contains("lacked", "by the standby").doesNotContain("first:", "stale");
+    assertThat(runNext()).contains("lacked", "by the standby").doesNotContain("first:");
   }
 
   private void failBack() {

@@ -87,6 +87,8 @@ record RunningConfig(
           "millrace check, dropped: Millrace does not have these, which matters only if you have set them: "
               + String.join(", ", absent));
     }
+    report.add(
+        Section.WRITTEN, "to set", "set dir, and on the source's machine another port, before the start");
     report.listAll(Section.NOT_REPLICATED, "files", "copy those that these name", files);
     return draft;
   }

@@ -68,6 +68,12 @@ final class ChangedKey {
     this.firstUnit = firstUnit;
   }
 
+  boolean gotTtlFromJob() {
+    return after != null
+        && after.expireAtMillis() != 0
+        && (before == null || before.expireAtMillis() != after.expireAtMillis());
+  }
+
   boolean isSwapped() {
     return currentDatabase != database;
   }

@@ -96,6 +96,10 @@ record UndoReport(PrintWriter out, Job job, List<ChangedKey> keys, boolean lacks
     if (hasConflict((key, conflict) -> !key.isChosen && conflict.kind().canBeOverwritten)) {
       out.println("note: --overwrite leaves alone the keys in conflict that KEY does not match");
     }
+    if (hasConflict((key, _) -> key.gotTtlFromJob())) {
+      out.println(
+          "note: the job set a TTL on keys in conflict, so they may expire with their later writes, or have done so. Handle those first");
+    }
   }
 
   private boolean hasConflict(BiPredicate<ChangedKey, Conflict> test) {

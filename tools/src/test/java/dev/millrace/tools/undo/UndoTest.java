@@ -329,6 +329,16 @@ class UndoTest {
   }
 
   @Test
+  void aConflictThatKeepsATtlOfTheJobShouldBePointedOut() {
+    source.send("SET own 1 EX 1000; SET given 1");
+    source.job("INCR own; EXPIRE given 1000");
+    source.send("INCR own; INCR given");
+
+    assertThat(outputOf(source.undo("given"), 0)).contains("the job set a TTL");
+    assertThat(outputOf(source.undo("own"), 0)).contains("in conflict: 1").doesNotContain("TTL");
+  }
+
+  @Test
   void aTransactionShouldCountAsOneCommandAndNeverBeHalfUndone() {
     source.send("HSET whole a old; HSET half a old; HSET twice a old");
     source.job(

@@ -150,7 +150,7 @@ final class TargetedFailovers {
     Replica target = master.replicaAt(request.target);
     String obstacle =
         target == null
-            ? "the master does not list it; see SENTINEL REPLICAS for the addresses"
+            ? "the master does not list it; see SENTINEL CANDIDATES for the addresses"
             : target.reportedAt < request.since
                 ? "it does not reply to INFO"
                 : choice.obstacle(target);
