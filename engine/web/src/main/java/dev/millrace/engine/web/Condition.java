@@ -38,7 +38,7 @@ enum Condition {
   SENTINEL_MASTER_DOWN(
       Severity.CRITICAL,
       2,
-      "Start it, unless a failover is under way. The recent events say what prevents one."),
+      "Start it, unless a failover is under way. If it runs, check the network and auth-pass. The recent events say what prevents a failover."),
   SENTINEL_NO_QUORUM(
       Severity.CRITICAL, 2, "Start the other Sentinels, and check that they can reach each other."),
   NO_LEADER(Severity.CRITICAL, 1, "Start a majority of the voters, and an in-sync node."),
