@@ -88,7 +88,9 @@ record RunningConfig(
               + String.join(", ", absent));
     }
     report.add(
-        Section.WRITTEN, "to set", "set dir, and on the source's machine another port, before the start");
+        Section.WRITTEN,
+        "to set",
+        "set dir, and on the source's machine another port, before the start");
     report.listAll(Section.NOT_REPLICATED, "files", "copy those that these name", files);
     return draft;
   }
