@@ -16,9 +16,6 @@ import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.persistence.DiskUse;
 import dev.millrace.engine.persistence.LineFile;
 import dev.millrace.engine.protocol.ReplyWriter;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -27,8 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps Sentinels from demoting a server with priority 0 that an operator has promoted. They have
- * not promoted it, so they take it for a stray master, and would roll back its writes (law L5). The
- * file {@code <AOF directory>.promoted} carries that state through a restart.
+ * not promoted it, so they take it for a stray master, and would roll back its writes (law L5). A
+ * {@link PromotedMark} carries that state through a restart.
  *
  * <p>Owned by: executor thread.
  */
@@ -47,17 +44,24 @@ public final class PromotedStandby implements AutoCloseable {
    */
   private static final long UNELECTABLE_LINK_DOWN_SECONDS = Integer.MAX_VALUE;
 
+  private enum Protection {
+    OFF,
+    /** Found at the start. Until the dataset is loaded, no hello ends it. */
+    LOADING,
+    /** Without persistence, a restart leaves no writes to protect, so there is no mark. */
+    IN_MEMORY,
+    MARKED
+  }
+
   private final Config config;
   private final Call running;
   private final Clients clients;
   private final LongSupplier clockMillis;
-  private final Path path;
+  private final PromotedMark mark;
   private final LineFile file;
   private final Cooldown sinceDissent = new Cooldown(DISSENT_MILLIS);
   private final Cooldown sinceRefusal = new Cooldown(TWO_MASTERS_MILLIS);
-  private boolean isProtected;
-  private boolean hasFile;
-  private boolean isLoaded;
+  private Protection protection = Protection.OFF;
   private String otherMaster = "";
   private long refusals;
 
@@ -72,40 +76,29 @@ public final class PromotedStandby implements AutoCloseable {
     this.running = running;
     this.clients = clients;
     this.clockMillis = clockMillis;
-    Path log = config.persistence.logDirectory();
-    path = log.resolveSibling(log.getFileName() + ".promoted");
-    file = new LineFile(jobs, path, "that it was promoted by hand", executor, clockMillis);
+    mark = new PromotedMark(config);
+    file = new LineFile(jobs, mark.path(), "that it was promoted by hand", executor, clockMillis);
   }
 
-  /** Reads the file, on the thread that starts the server. */
+  /** Reads the mark, on the thread that starts the server. */
   void restore() {
-    try {
-      // Servers without an AOF may share a directory, so the file names its owner.
-      hasFile =
-          Files.exists(path)
-              && (config.persistence.appendonly.value()
-                  || Files.readString(path).strip().equals(owner()));
-    } catch (IOException e) {
-      LOG.warn("Cannot read {}, so this server counts as promoted by hand: {}", path, e.toString());
-      hasFile = true;
-    }
-    isProtected = hasFile;
-  }
-
-  private String owner() {
-    return "port " + config.network.port.value() + " tls-port " + config.tls.port.value();
+    protection = mark.exists() ? Protection.LOADING : Protection.OFF;
   }
 
   /** Called once the dataset is loaded. */
   void loaded() {
-    isLoaded = true;
     // The first hello after a restart does not show that all Sentinels agree.
     sinceDissent.start(clockMillis.getAsLong());
     if (config.replication.replicaof.value().isSet()) {
-      release("it was started with replicaof, and discards any writes that its master lacks");
-    } else if (isProtected) {
+      release("it has started as a replica");
+    } else if (protection == Protection.LOADING) {
+      protection = Protection.MARKED;
       LOG.info("This server was promoted by hand, so no Sentinel can demote it");
     }
+  }
+
+  private boolean isProtected() {
+    return protection != Protection.OFF;
   }
 
   /**
@@ -117,7 +110,7 @@ public final class PromotedStandby implements AutoCloseable {
       return;
     }
     promoted();
-    if (hasFile && call.client().connection() != null) {
+    if (protection == Protection.MARKED && call.client().connection() != null) {
       Waiting waiting = Waiting.begin(clients, call);
       file.whenSaved(failure -> waiting.end(client -> writeSaved(client.reply(), failure)));
     } else {
@@ -140,32 +133,33 @@ public final class PromotedStandby implements AutoCloseable {
   void promoted() {
     if (config.replication.replicaPriority.value() != 0) {
       release("REPLICAOF NO ONE has run with a replica-priority other than 0");
-    } else if (!isProtected) {
-      isProtected = true;
+    } else if (!isProtected()) {
+      protection = Protection.IN_MEMORY;
       save();
       LOG.warn(
           "This server has replica-priority 0 and was promoted by hand, so no Sentinel can demote"
-              + " it. Run CONFIG REWRITE, or remove replicaof from its arguments: a start as a"
-              + " replica would discard its new writes");
+              + " it. Run CONFIG REWRITE, or remove replicaof from its arguments: it does not"
+              + " start as a replica, which would discard its new writes");
     }
   }
 
   /** Ends the protection, if there is one. */
   void release(String why) {
-    if (isProtected) {
-      isProtected = false;
+    if (isProtected()) {
+      if (protection != Protection.IN_MEMORY) {
+        file.set(null);
+      }
+      protection = Protection.OFF;
       sinceRefusal.cancel();
-      save();
       LOG.warn("This server no longer counts as promoted by hand: {}", why);
     }
   }
 
-  /** Brings the file up to date, or retries a failed write. */
+  /** Writes the mark once the server has persistence, or retries a failed write. */
   void save() {
-    // Without persistence, a restart leaves no writes to protect.
-    if (isProtected != hasFile && (hasFile || !DiskUse.isMemoryOnly(config.persistence))) {
-      hasFile = isProtected;
-      file.set(hasFile ? owner() : null);
+    if (protection == Protection.IN_MEMORY && !DiskUse.isMemoryOnly(config.persistence)) {
+      protection = Protection.MARKED;
+      file.set(mark.owner());
     }
     file.writeIfDue();
   }
@@ -175,7 +169,8 @@ public final class PromotedStandby implements AutoCloseable {
    * still names another. An operator reconfigures them one at a time.
    */
   void published(Call call) {
-    Connection from = isProtected && isLoaded ? call.client().connection() : null;
+    Connection from =
+        isProtected() && protection != Protection.LOADING ? call.client().connection() : null;
     ReplicaOf master = from == null ? null : SentinelRequests.masterInHello(call);
     if (from == null || master == null) {
       return;
@@ -191,14 +186,14 @@ public final class PromotedStandby implements AutoCloseable {
    * Refuses the EXEC of a Sentinel's demotion, whose other commands would disconnect the clients.
    */
   public @Nullable String refusal(Command command) {
-    Client client = isProtected && command.has(Trait.RUNS_QUEUE) ? running.current() : null;
+    Client client = isProtected() && command.has(Trait.RUNS_QUEUE) ? running.current() : null;
     String master = client == null ? null : SentinelRequests.masterInTransaction(client);
     return master == null ? null : refuse(master);
   }
 
   /** Called before {@code REPLICAOF host port}. Refuses a Sentinel's, and obeys an operator's. */
   void beforeDemotion(Call call) {
-    if (isProtected && SentinelRequests.hasSentinelName(call.client())) {
+    if (isProtected() && SentinelRequests.hasSentinelName(call.client())) {
       throw new CommandError(refuse(SentinelRequests.masterIn(call.request())));
     }
     release("REPLICAOF has made it a replica");
@@ -226,8 +221,8 @@ public final class PromotedStandby implements AutoCloseable {
 
   /** Writes a master's INFO fields. */
   void write(InfoWriter out) {
-    out.field("promoted_by_hand", isProtected);
-    if (isProtected) {
+    out.field("promoted_by_hand", isProtected());
+    if (isProtected()) {
       out.field("master_link_down_since_seconds", UNELECTABLE_LINK_DOWN_SECONDS);
     }
     out.field("refused_demotions", refusals);

@@ -32,6 +32,7 @@ import dev.millrace.engine.recovery.RdbAux;
 import dev.millrace.engine.recovery.RdbHistory;
 import dev.millrace.engine.recovery.RedisLog;
 import dev.millrace.engine.recovery.UnitScanner;
+import dev.millrace.engine.replication.PromotedMark;
 import dev.millrace.engine.snapshot.Archive;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -130,6 +131,7 @@ public record Startup(
       throw new IOException(missingLogError);
     }
     if (!config.persistence.appendonly.value()) {
+      new PromotedMark(config).refuseStartAsReplica();
       new StartChoice(environment, config).withoutAof(directories);
       directories.deleteTemporaryFiles(config.persistence.logDirectory());
       return ofRdb(environment, config);
@@ -138,6 +140,7 @@ public record Startup(
     // Lock the directory first, or recovery could mistake another server's unfinished write for
     // corruption.
     directories.lock(config.persistence.logDirectory(), DirectoryLock.SHUTDOWN_WAIT);
+    new PromotedMark(config).refuseStartAsReplica();
     RedisLogImport.finishInterrupted(environment, config);
     new StartChoice(environment, config).withAof();
     AbandonedMark.clear(config.persistence.logDirectory());

@@ -208,17 +208,44 @@ class PromotedStandbyTest {
     standby.stop();
     standby.restart();
     assertObeys(standby);
+    standby.stop();
+    standby.restart("replicaof " + NOWHERE + " 6379");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"appendonly yes", "appendonly no"})
+  @Simulated
+  void l5_aStartWithTheOldReplicaofIsRefusedUntilTheOperatorChooses(String aof) throws Exception {
+    SimulatedServer master = SimulatedServer.start();
+    SimulatedServer standby = standby(aof, "save 3600 1");
+    standby.follow(master);
+    standby.client().text("REPLICAOF", "NO", "ONE");
+    standby.client().text("SET", "new", "write");
+    standby.stop();
+    Path mark = standby.directory().resolve("appendonlydir.promoted");
+
+    assertThat(standby.refusedRestart(master.replicaOf()))
+        .contains("was promoted by hand", "remove replicaof", "delete " + mark);
+    standby.restart();
+    assertThat(standby.client().text("GET", "new")).isEqualTo("write");
+    assertRefuses(standby);
+
+    standby.stop();
+    Files.delete(mark);
+    standby.restart(master.replicaOf());
+    standby.awaitEqual(master);
   }
 
   @Test
   @Simulated
-  void aStartAsAReplicaEndsIt() {
+  void aStartAsAReplicaEndsItIfTheDataIsGone() throws Exception {
     SimulatedServer standby = promoted();
     standby.stop();
+    Files.move(standby.logDirectory(), standby.directory().resolve("away"));
     standby.restart("replicaof " + NOWHERE + " 6380");
 
     assertObeys(standby);
-    assertThat(standby.log()).contains("it was started with replicaof");
+    eventually(() -> !Files.exists(standby.directory().resolve("appendonlydir.promoted")));
   }
 
   @Test
@@ -254,6 +281,10 @@ class PromotedStandbyTest {
     standby.client().text("FAILOVER", "TO", master.address(), master.port());
     eventually(() -> standby.log().contains("FAILOVER completed"));
     assertObeys(standby);
+    sleepMillis(1000);
+    standby.kill();
+    standby.restart(master.replicaOf());
+    standby.awaitEqual(master);
   }
 
   @Test
