@@ -157,7 +157,7 @@ public final class Period {
       boolean lacksEarlierWrites =
           former == null
               ? bounds.first.kind != Kind.OPEN && (start > 0 || branch.kind() == Branch.Kind.BACKUP)
-              : (branch.divergenceOffset() == 0 || start > branch.divergenceOffset())
+              : (branch.beganWithFullSync() || start > branch.resumedAt())
                   && offsetOf(bounds.last, former, Long.MAX_VALUE) > former.end();
       if (lacksEarlierWrites && offsetOf(bounds.first, branch, Long.MIN_VALUE) < start) {
         TimeMark first = branch.times().firstFrom(start);

@@ -90,6 +90,16 @@ public abstract class Branch {
    */
   public abstract long divergenceOffset();
 
+  /** Of a later branch: whether it began with a full sync, so that it has no divergence point. */
+  public boolean beganWithFullSync() {
+    return divergenceOffset() == 0;
+  }
+
+  /** Of a later branch: the offset from which its stream takes the place of the previous one's. */
+  public long resumedAt() {
+    return beganWithFullSync() ? start() : divergenceOffset();
+  }
+
   /** The segments, oldest first. */
   public abstract List<Segment> segments();
 

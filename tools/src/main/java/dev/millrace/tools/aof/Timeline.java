@@ -55,8 +55,7 @@ public record Timeline(String name, List<Branch> branches) {
     for (int i = 1; i <= branches.indexOf(last); i++) {
       Branch former = branches.get(i - 1);
       Branch next = branches.get(i);
-      long resumedAt = next.divergenceOffset() == 0 ? next.start() : next.divergenceOffset();
-      if (next.divergenceOffset() == 0
+      if (next.beganWithFullSync()
           && Collections.disjoint(former.ids().values(), next.ids().values())) {
         lines.add(
             "a dataset with another history, of %d bytes at first, replaced the data that ends at %s. To get that data, restore from %s"
@@ -64,12 +63,12 @@ public record Timeline(String name, List<Branch> branches) {
                     next.bases().isEmpty() ? 0 : next.bases().getFirst().bytes(),
                     Moment.of(former.times().latestMillis()),
                     former.address()));
-      } else if (resumedAt < former.end()) {
+      } else if (next.resumedAt() < former.end()) {
         lines.add(
             "the master went back from offset %d to %d, as after a failover or with a restored volume. To get the data that ends at %s, restore from %s"
                 .formatted(
                     former.end(),
-                    resumedAt,
+                    next.resumedAt(),
                     Moment.of(former.times().latestMillis()),
                     former.address()));
       }
@@ -161,7 +160,7 @@ public record Timeline(String name, List<Branch> branches) {
             .toList();
     List<Branch> own =
         all.stream()
-            .filter(branch -> branch.divergenceOffset() == 0 || offset > branch.divergenceOffset())
+            .filter(branch -> branch.beganWithFullSync() || offset > branch.resumedAt())
             .toList();
     return own.isEmpty() && !all.isEmpty() ? List.of(all.getLast()) : own;
   }

@@ -44,9 +44,8 @@ final class JobStream {
 
   /** Takes note of the later branches of the same shard, oldest first. */
   void noteSuccessor(JobStream later) {
-    long divergence = later.branch().divergenceOffset();
-    wasReplaced |= divergence == 0;
-    lostFrom = wasReplaced ? lostFrom : Math.min(lostFrom, divergence);
+    wasReplaced |= later.branch().beganWithFullSync();
+    lostFrom = wasReplaced ? lostFrom : Math.min(lostFrom, later.branch().resumedAt());
   }
 
   Branch branch() {

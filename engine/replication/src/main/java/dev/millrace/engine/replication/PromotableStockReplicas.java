@@ -7,11 +7,9 @@ import dev.millrace.aof.resync.ResyncRequest;
 import dev.millrace.backlog.Cooldown;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
-import dev.millrace.engine.command.Subscriptions;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import java.util.function.LongUnaryOperator;
-import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,8 +22,6 @@ import org.slf4j.LoggerFactory;
  */
 final class PromotableStockReplicas {
   private static final Logger LOG = LoggerFactory.getLogger(PromotableStockReplicas.class);
-  // An ID may have any characters. Our own Sentinels have "millrace" before the last word.
-  private static final Pattern SENTINEL_NAME = Pattern.compile("sentinel-.{8}-(cmd|pubsub)");
 
   // A Sentinel that restarts or loses its connection still watches this master.
   private static final long SENTINEL_MEMORY_MILLIS = 60_000;
@@ -60,7 +56,7 @@ final class PromotableStockReplicas {
   }
 
   void disconnected(Client client, long nowMillis) {
-    if (isStockSentinel(client)) {
+    if (SentinelRequests.isStockSentinel(client)) {
       sawSentinel(nowMillis);
     }
   }
@@ -87,7 +83,7 @@ final class PromotableStockReplicas {
   }
 
   private boolean isSentinelConnected() {
-    return clients.all().stream().anyMatch(PromotableStockReplicas::isStockSentinel);
+    return clients.all().stream().anyMatch(SentinelRequests::isStockSentinel);
   }
 
   /** Decides the PSYNC of a replica that this rule includes. */
@@ -140,15 +136,5 @@ final class PromotableStockReplicas {
 
   private boolean isOn() {
     return config.replication.replStockReplicasPromotable.value() && !stream.isFollowing();
-  }
-
-  private static boolean isStockSentinel(Client client) {
-    String name = client.name();
-    if (!name.isEmpty()) {
-      return name.startsWith("sentinel-") && SENTINEL_NAME.matcher(name).matches();
-    }
-    // An ACL rule or rename-command may deny a Sentinel its name.
-    Subscriptions subscriptions = client.subscriptions();
-    return subscriptions != null && subscriptions.isOnlyTo(SentinelRequests.HELLO_CHANNEL);
   }
 }

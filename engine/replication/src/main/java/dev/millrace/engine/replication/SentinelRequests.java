@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
+import dev.millrace.engine.command.Subscriptions;
 import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.command.Transaction;
 import dev.millrace.engine.config.ReplicaOf;
@@ -14,6 +15,8 @@ import dev.millrace.engine.protocol.Request;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +25,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Runs on: executor thread.
  */
 final class SentinelRequests {
-  static final String HELLO_CHANNEL = "__sentinel__:hello";
+  private static final String HELLO_CHANNEL = "__sentinel__:hello";
+
+  /** An ID may have any characters. Only our own Sentinels have the word after it. */
+  private static final Pattern NAME = Pattern.compile("sentinel-.{8}(-millrace)?-(?:cmd|pubsub)");
 
   private static final byte[] HELLO = HELLO_CHANNEL.getBytes(US_ASCII);
   private static final byte[] ONE = "one".getBytes(US_ASCII);
@@ -33,7 +39,24 @@ final class SentinelRequests {
   private SentinelRequests() {}
 
   static boolean hasSentinelName(Client client) {
-    return client.name().startsWith("sentinel-") && client.name().endsWith("-cmd");
+    return sentinelNameOf(client) != null;
+  }
+
+  /** Whether this is a connection of a Sentinel of Redis or Valkey. */
+  static boolean isStockSentinel(Client client) {
+    if (!client.name().isEmpty()) {
+      Matcher name = sentinelNameOf(client);
+      return name != null && name.group(1) == null;
+    }
+    // An ACL rule or rename-command may deny a Sentinel its name.
+    Subscriptions subscriptions = client.subscriptions();
+    return subscriptions != null && subscriptions.isOnlyTo(HELLO_CHANNEL);
+  }
+
+  private static @Nullable Matcher sentinelNameOf(Client client) {
+    // Other clients cost no allocation.
+    Matcher name = client.name().startsWith("sentinel-") ? NAME.matcher(client.name()) : null;
+    return name != null && name.matches() ? name : null;
   }
 
   /** The master that {@code REPLICAOF host port} names, as printable text. */
