@@ -73,6 +73,12 @@ public final class UndoCommand implements Callable<Integer> {
           "Also put back the keys in conflict that KEY matches, and those with which the job exchanged their data, as by RENAME. This discards their later writes.")
   private boolean overwrites;
 
+  @Option(
+      names = "--without-other-shards",
+      description =
+          "Undo in a cluster although the source has only one shard. The job stays on the others.")
+  private boolean withoutOtherShards;
+
   @Mixin private final EmptyStart emptyStart = new EmptyStart();
   @Mixin private final Login login = new Login();
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -102,12 +108,19 @@ public final class UndoCommand implements Callable<Integer> {
           new Downloads(Downloads.Mode.ALL, locations.workDirectory(), this::print);
       try (Location location = locations.open(choice.where(), downloads);
           CommandChoice.Matcher matcher = choice.new Matcher()) {
-        Job job = new Job(choice, matcher, periodsIn(location), repeatsKeys);
-        job.read(values, this::note);
         boolean lacksShards =
             target instanceof LiveKeys live && live.isCluster() && location.shards().isEmpty();
+        List<StreamRange> periods = periodsIn(location);
+        if (lacksShards && !withoutOtherShards) {
+          throw new IOException(
+              "nothing was changed: --into is a cluster, but %s has only one shard, so the job would stay on the others. Give the backup of the whole cluster. Or add --without-other-shards, and run undo on each master's directory"
+                  .formatted(location.address()));
+        }
+        Job job = new Job(choice, matcher, periods, repeatsKeys);
+        job.read(values, this::note);
         job.keys.all().forEach(key -> key.mayHaveMigrated |= lacksShards);
-        return settle(new UndoReport(out, job, job.keys.all(), lacksShards), undo, target, servers);
+        String onlyShard = lacksShards ? location.address() : null;
+        return settle(new UndoReport(out, job, job.keys.all(), onlyShard), undo, target, servers);
       }
     }
   }

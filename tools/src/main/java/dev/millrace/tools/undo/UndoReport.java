@@ -8,14 +8,14 @@ import java.io.PrintWriter;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Prints what an undo would do, or has done.
  *
- * @param lacksShards whether the target is a cluster, but the source is not a whole cluster's
- *     backup
+ * @param onlyShard the source, if it is only one shard of the target
  */
-record UndoReport(PrintWriter out, Job job, List<ChangedKey> keys, boolean lacksShards) {
+record UndoReport(PrintWriter out, Job job, List<ChangedKey> keys, @Nullable String onlyShard) {
   /** Lists every key, and ends with the options that carry this out. */
   void printPlan(boolean hasFixedPeriod, boolean hasTarget) throws IOException {
     list(Outcome.RESTORE, "restore");
@@ -79,9 +79,10 @@ record UndoReport(PrintWriter out, Job job, List<ChangedKey> keys, boolean lacks
       out.println(
           "note: of the keys that a flush deleted, only those that KEY matches are put back");
     }
-    if (lacksShards) {
+    if (onlyShard != null) {
       out.println(
-          "warning: --into is a cluster, but the source has only one shard. The job's commands on other shards are not included: give the backup of the whole cluster, or run undo on each master's directory");
+          "left out: the job's commands on all shards but that of %s. Run undo on each other master's directory"
+              .formatted(onlyShard));
     }
   }
 

@@ -30,6 +30,8 @@ class UndoClusterTest {
   /** The slot of the hash tag {@code b}, which is on the first node. The second has {@code a}. */
   private static final int SLOT = 3300;
 
+  private static final String ONE_SHARD = "--without-other-shards";
+
   @TempDir Path backup;
   private final int bus = ServerProcess.freePort();
   private final Source first = node(bus);
@@ -94,14 +96,30 @@ class UndoClusterTest {
         };
 
     try (TransactionGate proxy = new TransactionGate(first.server.port(), transaction, halfAMove)) {
-      assertThat(outputOf(first.undo("*", "--into", proxy.address(), "--apply"), 3))
+      assertThat(outputOf(first.undo("*", "--into", proxy.address(), ONE_SHARD, "--apply"), 3))
           .contains("keys restored: 3", "keys deleted: 1", "conflict  db 0  {b}written")
-          .contains("the source has only one shard");
+          .contains("left out: ");
     }
     move("{b}stays");
     endMove();
     assertThat(second.text("MGET {b}stays {b}moves {b}written {b}deleted {b}new"))
         .isEqualTo("[old, old, later, old, (nil)]");
+  }
+
+  @Test
+  void oneShardsDirectoryShouldBeRefusedUnlessTheOperatorGoesShardByShard() {
+    first.job("SET {b}k bad");
+    second.job("SET {a}k bad");
+    String into = "--into=" + first.address();
+
+    assertThat(outputOf(first.undo("*", into, "--apply"), 1))
+        .contains("nothing was changed", ONE_SHARD);
+    assertThat(first.text("GET {b}k")).isEqualTo("bad");
+    for (Source shard : List.of(first, second)) {
+      assertThat(outputOf(shard.undo("*", into, ONE_SHARD, "--apply"), 0))
+          .contains("keys deleted: 1", "left out: the job's commands on all shards but that of /");
+      assertThat(shard.text("DBSIZE")).isEqualTo("0");
+    }
   }
 
   @Test
@@ -154,7 +172,7 @@ class UndoClusterTest {
         CommandLineRun.of(
             "undo", backup, "*", "--from=@" + from, "--to=@" + to, into, "--overwrite", "--apply");
 
-    assertThat(outputOf(run, 0)).contains("keys deleted: 1").doesNotContain("only one shard");
+    assertThat(outputOf(run, 0)).contains("keys deleted: 1").doesNotContain("left out");
     assertThat(second.text("EXISTS {b}created")).isEqualTo("0");
   }
 
