@@ -126,13 +126,16 @@ final class ConfigCheck {
       report.add(
           Section.DIFFERENT,
           TOPIC,
-          "leave out appendonly no, which turns off Millrace's main feature: a restart then loses"
-              + " unsaved writes and the AOF, so replicas that are behind need a full sync. The"
-              + " change stream is off too");
+          report.untilWritten(
+              "leave out appendonly no, which turns off Millrace's main feature: a restart then loses"
+                  + " unsaved writes and the AOF, so replicas that are behind need a full sync. The"
+                  + " change stream is off too"));
     }
     if (RetentionLine.hasLargeBacklog(config)) {
       report.add(
-          Section.DIFFERENT, TOPIC, "leave out repl-backlog-size: " + RetentionLine.WHY_NO_BACKLOG);
+          Section.DIFFERENT,
+          TOPIC,
+          report.untilWritten("leave out repl-backlog-size: " + RetentionLine.WHY_NO_BACKLOG));
     }
   }
 
@@ -221,11 +224,14 @@ final class ConfigCheck {
     report.list(
         Section.DIFFERENT, TOPIC, "absent, which matters only if you have set them", absent);
     report.listAll(
-        Section.DIFFERENT, TOPIC, "unknown, so leave them out of millrace.conf", unknown);
+        Section.DIFFERENT,
+        TOPIC,
+        report.untilWritten("unknown, so leave them out of millrace.conf"),
+        unknown);
     report.listAll(
         Section.NOT_REPLICATED,
         TOPIC,
-        "these are not at their defaults; put yours into millrace.conf",
+        report.untilWritten("these are not at their defaults; put yours into millrace.conf"),
         changed(config)
             .filter(name -> !WithoutEffect.NAMES.contains(name) && !name.equals("appendonly"))
             .filter(

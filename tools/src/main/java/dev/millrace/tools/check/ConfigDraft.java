@@ -141,10 +141,7 @@ final class ConfigDraft {
       throw new IOException("cannot write " + file + ": " + FileErrors.cause(e), e);
     }
     report.add(
-        Section.WRITTEN,
-        "file",
-        file
-            + " has the configuration, and only its owner can read it. It already follows the advice above on directives, users and the retention");
+        Section.WRITTEN, "file", file + " has the configuration, and only its owner can read it");
     changes.forEach((change, names) -> {
       if (change != Change.REFUSED) {
         report.list(Section.WRITTEN, change.label, "see the comments on", names);

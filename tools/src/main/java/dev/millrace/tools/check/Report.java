@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -65,6 +66,7 @@ final class Report {
   private final Map<String, Object> figures = new LinkedHashMap<>();
   private final Set<Steps> steps = EnumSet.noneOf(Steps.class);
   private final List<Report> nodes = new ArrayList<>();
+  private final Set<String> configAdvice = new HashSet<>();
   private String description = "";
   private List<String> next = List.of();
   private boolean hasGaps;
@@ -92,6 +94,7 @@ final class Report {
             .collect(Collectors.joining("; ", "a cluster of ", ""));
     cluster.figures.putAll(first.figures);
     cluster.next = first.next;
+    cluster.configAdvice.addAll(first.configAdvice);
     nodes.forEach(node -> cluster.steps.addAll(node.steps));
     for (Section section : Section.values()) {
       List<Finding> shared =
@@ -144,6 +147,17 @@ final class Report {
             .toList());
   }
 
+  /** Marks the text of a finding as advice that a written configuration follows, and returns it. */
+  String untilWritten(String text) {
+    configAdvice.add(text);
+    return text;
+  }
+
+  /** Removes the findings of one topic. */
+  void remove(Section section, String topic) {
+    findingsOf(section).removeIf(each -> each.topic.equals(topic));
+  }
+
   /** Names what no source of this kind shows. That does not change the verdict. */
   void beyondFile(String text) {
     findingsOf(Section.NOT_CHECKED)
@@ -182,8 +196,9 @@ final class Report {
     next = List.of(arguments);
   }
 
-  /** Makes the server that is to be started next use this file. */
+  /** Drops the advice that this file follows, and makes the server that is started next use it. */
   void useConfig(String file) {
+    findings.values().forEach(all -> all.removeIf(each -> configAdvice.contains(each.text)));
     if (next.getFirst().equals("server")) {
       next = Stream.concat(Stream.of("server", file), next.stream().skip(2)).toList();
     }

@@ -68,6 +68,7 @@ final class RetentionLine {
     if (Math.ceilDiv(floor, Sizing.GB) > Math.ceilDiv(sized, Sizing.GB)) {
       why += ", and is raised to hold no less than the default or the source's settings";
     }
+    report.remove(Section.SIZING, Sizing.DISK);
     add(Math.max(floor, sized), dataBytes, why, draft, report);
   }
 

@@ -215,7 +215,11 @@ final class ServerCheck {
         report.add(Section.UNSUPPORTED, "ACL users", ConfigCheck.withoutSecrets(refused.text()));
       }
     }
-    report.list(Section.NOT_REPLICATED, "ACL users", "copy their lines from ACL LIST", users);
+    report.list(
+        Section.NOT_REPLICATED,
+        "ACL users",
+        report.untilWritten("copy their lines from ACL LIST"),
+        users);
     if (hasAcl && info.isBeforeRedis7()) {
       BeforeRedis7.reportChannels(lines == null ? List.of("each user") : withAllChannels, report);
     }

@@ -17,6 +17,9 @@ import java.util.regex.Pattern;
 final class Sizing {
   static final long GB = 1L << 30;
 
+  /** The topic of the advised retention and volume. */
+  static final String DISK = "disk";
+
   /** The sizes of a GET and of a SET with a short key and value. */
   private static final int READ_BYTES = 25;
 
@@ -190,7 +193,7 @@ final class Sizing {
     report.figure("volume_bytes", volumeGb * GB);
     report.add(
         Section.SIZING,
-        "disk",
+        DISK,
         "for an outage of %s %s: aof-retention-size %dgb, on a volume of %d GB"
             .formatted(text(outage), when, retentionGb, volumeGb));
   }

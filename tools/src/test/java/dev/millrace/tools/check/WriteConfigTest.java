@@ -109,7 +109,9 @@ class WriteConfigTest {
     CommandLineRun run = convert(kept + String.join("\n", gone));
 
     assertThat(run.status()).as("%s", run).isZero();
-    assertThat(run.out()).contains("Next: millrace server " + target()).doesNotContain("se cret");
+    assertThat(run.out())
+        .contains("Next: millrace server " + target())
+        .doesNotContain("se cret", "leave out");
     assertThat(written()).contains(kept.replace("\r", ""));
     for (String line : gone) {
       assertThat(written())
@@ -147,7 +149,8 @@ class WriteConfigTest {
 
       assertThat(run.status()).as("%s", run).isZero();
       assertThat(run.out())
-          .contains("leave out repl-backlog-size", "Next: millrace server " + target());
+          .contains("the file has aof-retention-size 5gb", "Next: millrace server " + target())
+          .doesNotContain("leave out", "put yours", "copy their", "for an outage of");
       assertThat(directives())
           .contains("aof-retention-size 5gb", "maxmemory 1073741824")
           .noneMatch(line -> line.matches("(dir|appendonly|repl-backlog-size|user default) .*"));
