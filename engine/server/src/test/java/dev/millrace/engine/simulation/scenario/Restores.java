@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * were lost.
  *
  * <p>A replica that has taken a base first is also restored to before its outage, while the gap is
- * open, and to a time inside the outage, once it has fetched that.
+ * open, and to the first {@value #OUTAGE_SECONDS_MAX} seconds with writes of the outage, once it
+ * has fetched that.
  *
  * <p>Every other master begins from an RDB file, as after a migration.
  */
@@ -180,8 +181,8 @@ public final class Restores {
       OffsetRange missed = outage;
       if (missed == null && !log.gaps().isEmpty()) {
         outage = log.gaps().getLast();
-        // Retention may have deleted the base that the former files need.
-        restore(member.disk.snapshot(), outage.start(), Outcome.BEFORE_AN_OUTAGE, Outcome.REFUSED);
+        Outcome refused = mayRefuse(log, outage.start()) ? Outcome.REFUSED : null;
+        restore(member.disk.snapshot(), outage.start(), Outcome.BEFORE_AN_OUTAGE, refused);
       } else if (missed != null && log.gaps().isEmpty()) {
         outage = null;
         if (server.storage().store().stream().isFollowing()
@@ -193,7 +194,7 @@ public final class Restores {
       }
     }
 
-    /** Each second of the outage must lead to the offset to which it leads on the master. */
+    /** Each of the first seconds must lead to the offset to which it leads on the master. */
     private void restoreToTimesInside(OffsetRange missed) {
       Path own = member.disk.snapshot().mount().getPath(Member.AOF_DIRECTORY);
       Path masters = deployment.master().disk.snapshot().mount().getPath(Member.AOF_DIRECTORY);
@@ -236,23 +237,31 @@ public final class Restores {
     }
 
     private void restoreRandomOffset(Insight server, SegmentedLog log) {
-      // The server reports -1 until the ledger has the first base, which the manifest lists
-      // earlier.
-      long reported = log.oldestRestorableOffset();
-      long oldest = reported == -1 ? log.held().start() : reported;
-      long from = draw.of(List.of(0L, log.held().start(), oldest));
+      long from = draw.of(List.of(0L, log.held().start(), oldestOf(log)));
       long offset = draw.oneIn(6) ? from : draw.random().nextLong(from, log.writtenOffset() + 1);
       SimulatedDisk copy = member.disk.snapshot();
-      boolean mayRefuse =
-          offset < Math.min(oldest, AofFiles.of(member).newestBase())
-              || member.events.since(0, Event.REMOVAL)
-              || mayLackRecordOfEmptyStart(log, offset);
+      boolean mayRefuse = mayRefuse(log, offset);
       if (draw.oneIn(4) && !log.bases().isEmpty()) {
         // As 0.3.0 did after two rewrites.
         copy.remove(Member.AOF_DIRECTORY, new BaseName(log.bases().getLast().offset()).fileName());
         mayRefuse = true;
       }
       restore(copy, offset, sourceOf(server), mayRefuse ? Outcome.REFUSED : null);
+    }
+
+    /**
+     * The server reports -1 until the ledger has the first base, which the manifest lists earlier.
+     */
+    private static long oldestOf(SegmentedLog log) {
+      long reported = log.oldestRestorableOffset();
+      return reported == -1 ? log.held().start() : reported;
+    }
+
+    /** Whether retention has deleted what this offset needs, or files were lost. */
+    private boolean mayRefuse(SegmentedLog log, long offset) {
+      return offset < Math.min(oldestOf(log), AofFiles.of(member).newestBase())
+          || member.events.since(0, Event.REMOVAL)
+          || mayLackRecordOfEmptyStart(log, offset);
     }
 
     private static Outcome sourceOf(Insight server) {
