@@ -78,7 +78,7 @@ public class ApplierBenchmark extends Microbenchmark {
   @Benchmark
   public void apply() throws IOException {
     MemorySegment stream = streams[turn++ % streams.length];
-    dataset.load(null, _ -> true, ReplayTimes.NONE, () -> {}, target -> target.replay(0, stream));
+    dataset.load(null, _ -> true, ReplayTimes.NONE, target -> target.replay(0, stream));
   }
 
   /** Frees the dataset and the streams. */

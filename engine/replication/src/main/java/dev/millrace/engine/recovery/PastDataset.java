@@ -83,21 +83,19 @@ public final class PastDataset implements AutoCloseable {
   public interface Commands {
     /** Passes the whole stream to {@code target}, in order. */
     void replayInto(ReplayTarget target) throws IOException;
+
+    /** Called when one of its commands is about to be executed or queued. */
+    default void beforeCommand() {}
   }
 
   /**
    * Loads the keys that match {@code wanted} from the base snapshot, if any, then replays {@code
    * stream}. No key expires.
    *
-   * @param beforeCommand runs when a command of the stream is about to be executed or queued
    * @return how many commands depended on the clock, and had no time in {@code times}
    */
   public long load(
-      @Nullable Path base,
-      Predicate<RdbEntry> wanted,
-      ReplayTimes times,
-      Runnable beforeCommand,
-      Commands stream)
+      @Nullable Path base, Predicate<RdbEntry> wanted, ReplayTimes times, Commands stream)
       throws IOException {
     long[] undated = {0};
     LoadProgress progress =
@@ -107,7 +105,7 @@ public final class PastDataset implements AutoCloseable {
 
           @Override
           public void afterEach() {
-            beforeCommand.run();
+            stream.beforeCommand();
           }
         };
     new DatasetLoader(config, dataset, commands, progress)

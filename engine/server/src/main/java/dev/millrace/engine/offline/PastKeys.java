@@ -371,7 +371,6 @@ public final class PastKeys implements AutoCloseable {
             stream.baseFile(),
             _ -> true,
             stream,
-            () -> {},
             target -> {
               for (int part = 0; part < stream.parts(); part++) {
                 stream.read(part, target);
@@ -390,19 +389,24 @@ public final class PastKeys implements AutoCloseable {
             stream.baseFile(),
             key -> needed.isNeeded(key.keyAddress(), key.keyLength(), 0),
             times,
-            () -> {
-              try {
-                observer.reached(kept.remove(), this);
-              } catch (IOException e) {
-                throw new UncheckedIOException(e);
+            new PastDataset.Commands() {
+              @Override
+              public void replayInto(ReplayTarget target) throws IOException {
+                ReplayTarget slices =
+                    new DatedSlices(
+                        times, (start, bytes) -> needed.filter(start, bytes, kept::add, target));
+                for (int part = 0; part < stream.parts(); part++) {
+                  stream.read(part, slices);
+                }
               }
-            },
-            target -> {
-              ReplayTarget slices =
-                  new DatedSlices(
-                      times, (start, bytes) -> needed.filter(start, bytes, kept::add, target));
-              for (int part = 0; part < stream.parts(); part++) {
-                stream.read(part, slices);
+
+              @Override
+              public void beforeCommand() {
+                try {
+                  observer.reached(kept.remove(), PastKeys.this);
+                } catch (IOException e) {
+                  throw new UncheckedIOException(e);
+                }
               }
             });
     observer.reached(Long.MAX_VALUE, this);

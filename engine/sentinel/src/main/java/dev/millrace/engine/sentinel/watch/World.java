@@ -50,10 +50,8 @@ public interface World {
   /** Logs and publishes an event. */
   void event(Level level, String type, String text);
 
-  /** The last of those events, if this world keeps them. */
-  default RecentEvents recentEvents() {
-    return new RecentEvents();
-  }
+  /** The last of those events. */
+  RecentEvents recentEvents();
 
   /** Writes to the server log without publishing. */
   default void log(Level level, String text) {}

@@ -31,6 +31,8 @@ final class FakeWorld implements World {
   /** All emitted events, as type and text. */
   final List<String> events = new ArrayList<>();
 
+  private final RecentEvents recentEvents = new RecentEvents();
+
   final List<String> log = new ArrayList<>();
   final Map<String, String> hosts = new HashMap<>();
   final List<Program> programs = new ArrayList<>();
@@ -203,7 +205,13 @@ final class FakeWorld implements World {
   }
 
   @Override
+  public RecentEvents recentEvents() {
+    return recentEvents;
+  }
+
+  @Override
   public void event(Level level, String type, String text) {
+    recentEvents.add(now(), level, type, text);
     if (level != Level.DEBUG) {
       events.add(type + " " + text);
     }
