@@ -252,8 +252,10 @@ public final class ExecutorLoop implements Runnable {
    * Serves clients while this thread loads the dataset at startup. Each call runs a bounded number
    * of request batches, and the {@link Gatekeeper}s decide which commands are allowed. Background
    * and periodic jobs are skipped, because they could see a partly loaded key.
+   *
+   * @return whether more requests are waiting
    */
-  public void serveBetweenKeys() {
+  public boolean serveBetweenKeys() {
     clock.refresh();
     ring.runControl();
     gate.release();
@@ -262,6 +264,9 @@ public final class ExecutorLoop implements Runnable {
     turns.runAllReleased();
     runner.returnToRound();
     endRound();
+    // No client reads a key before the load ends, so its changes need not be recorded one by one.
+    changes.changedAll();
+    return ring.hasBatch();
   }
 
   private void endRound() {

@@ -177,8 +177,13 @@ public final class RequestRing {
     doorbell.ring();
   }
 
+  /** Whether a batch is waiting. Executor thread. */
+  public boolean hasBatch() {
+    return ring.isAvailable(next);
+  }
+
   private boolean hasWork() {
-    return ring.isAvailable(next) || hasControl();
+    return hasBatch() || hasControl();
   }
 
   private boolean hasControl() {

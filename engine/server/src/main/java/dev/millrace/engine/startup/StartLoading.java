@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * Loads the dataset at startup on the executor thread, and serves connected clients in between.
@@ -28,7 +29,12 @@ import java.util.concurrent.TimeUnit;
  * {@link #abandon}.
  */
 public final class StartLoading implements LoadProgress {
-  private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+  /** Serving clients runs cold code, which the JIT compiler would compile instead of the load's. */
+  private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  /** While requests are left over, so that a health check does not wait long behind them. */
+  private static final long BUSY_POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
   private static final int STEPS_PER_POLL = 64;
 
   private final Environment environment;
@@ -43,11 +49,12 @@ public final class StartLoading implements LoadProgress {
   private final Loading loading;
   private final ReplicaCondition condition;
   private final PausedExpiry pausedExpiry;
-  private final Runnable serveOthers;
+  private final BooleanSupplier serveOthers;
   private final CompletableFuture<Boolean> done = new CompletableFuture<>();
   private volatile boolean abandoned;
   private Race race = Race.OFF;
   private long lastPollNanos;
+  private boolean isBusy;
   private int steps;
 
   /** Whether the load of the own files races the master's base. */
@@ -70,7 +77,7 @@ public final class StartLoading implements LoadProgress {
   /**
    * Enters the loading state, in which clients get -LOADING.
    *
-   * @param serveOthers serves connected clients between steps of the load
+   * @param serveOthers serves clients between steps of the load, and returns whether more wait
    */
   StartLoading(
       Core core,
@@ -78,7 +85,7 @@ public final class StartLoading implements LoadProgress {
       Storage storage,
       Following following,
       PausedExpiry pausedExpiry,
-      Runnable serveOthers)
+      BooleanSupplier serveOthers)
       throws IOException {
     this.environment = core.environment();
     this.config = core.config();
@@ -203,8 +210,8 @@ public final class StartLoading implements LoadProgress {
       throw new AbandonedException();
     }
     long now = environment.nanoTime();
-    if (now - lastPollNanos >= POLL_INTERVAL_NANOS) {
-      serveOthers.run();
+    if (now - lastPollNanos >= (isBusy ? BUSY_POLL_INTERVAL_NANOS : POLL_INTERVAL_NANOS)) {
+      isBusy = serveOthers.getAsBoolean();
       lastPollNanos = environment.nanoTime();
       raceEarlyBase();
     }

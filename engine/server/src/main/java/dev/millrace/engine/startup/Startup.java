@@ -42,6 +42,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -96,7 +97,7 @@ public record Startup(
    * Prepares to load the dataset, and reopens the recovered AOF, if any, for appending. After this
    * call, clients get -LOADING.
    *
-   * @param serveOthers answers clients between the steps of the load
+   * @param serveOthers answers clients between the steps of the load, and returns whether more wait
    * @return the task that loads the dataset, for the executor to run
    */
   public StartLoading resume(
@@ -104,7 +105,7 @@ public record Startup(
       Storage storage,
       Following following,
       PausedExpiry pausedExpiry,
-      Runnable serveOthers)
+      BooleanSupplier serveOthers)
       throws IOException {
     if (log != null) {
       storage.lifeCycle().resume(log);
