@@ -16,7 +16,10 @@ public enum Application {
   PHP("PHP sessions", ""),
   REDISSON("Redisson", "4.9.0"),
   RQ("RQ", "2.4.1"),
-  SOCKETIO("Socket.IO", "4.8.4");
+  SOCKETIO("Socket.IO", "4.8.4"),
+  // The rest are held out: nothing is tuned to them (bench/README.md).
+  DJANGO("Django", "6.0.3"),
+  SPRING("Spring Data Redis", "4.2.0");
 
   private static final String NPM =
       "npm install --prefix \"$INSTALLED\" --ignore-scripts --no-audit --no-fund ioredis@6.2.0 ";
@@ -69,6 +72,16 @@ public enum Application {
               NPM + "@socket.io/redis-adapter@8.3.0 socket.io{,-client}@" + version,
               NODE + "socketio.js",
               List.of("driver.js", "socketio.js"));
+      case DJANGO ->
+          new Recipe(
+              CONDA + "django=" + version,
+              PYTHON + "django_pages.py",
+              List.of("driver.py", "django_pages.py"));
+      case SPRING ->
+          new Recipe(
+              MAVEN + "-f spring.xml -Dspring-data.version=" + version,
+              JAVA + "SpringEvents",
+              List.of("spring.xml", "SpringEvents"));
     };
   }
 

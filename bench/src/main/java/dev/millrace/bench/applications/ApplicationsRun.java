@@ -12,9 +12,9 @@ import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.Durability;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.stream.Gatherers;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -25,6 +25,12 @@ import picocli.CommandLine.Option;
     description = "Compares Millrace with Redis and Valkey under real applications.")
 @SuppressWarnings("NullAway.Init") // picocli and readOptions() initialize the fields
 public final class ApplicationsRun extends ComparisonCommand {
+  /** A rehearsal takes a quarter of a core, and waits while other work uses 60 % of the CPU. */
+  private static final int REHEARSALS_PER_CORE = 2;
+
+  /** An application and its servers, which end with the resources. */
+  private record Trial(Application application, List<RunningServer> servers, Resources resources) {}
+
   @Option(names = "--only", split = ",", paramLabel = "NAME", description = "The applications.")
   private List<Application> applications = List.of(Application.values());
 
@@ -73,36 +79,66 @@ public final class ApplicationsRun extends ComparisonCommand {
 
   @Override
   protected void measure() throws IOException, InterruptedException {
-    for (Application application : applications) {
-      try {
-        measure(application);
-      } catch (IOException e) {
-        recordFailure(application.title(), e);
-      }
+    int jvms = (int) lineup.all().stream().filter(lineup::runsMillrace).count();
+    int rehearsals = REHEARSALS_PER_CORE * Runtime.getRuntime().availableProcessors();
+    int size = Math.max(1, rehearsals / Math.max(1, jvms));
+    for (List<Application> group :
+        applications.stream().gather(Gatherers.windowFixed(size)).toList()) {
+      measure(group);
     }
     if (isComplete()) {
       chart.write(report::chart);
     }
   }
 
-  /** Uses new servers, so that no application inherits another's memory or compiled code. */
-  private void measure(Application application) throws IOException, InterruptedException {
-    String title = application.title();
-    try (Resources resources = new Resources();
-        Driver driver = application.start(progress::println)) {
-      Map<Contender, RunningServer> servers = new LinkedHashMap<>();
-      for (Contender each : lineup.all()) {
-        RunningServer server = start(each, Durability.EVERYSEC.directives(), resources);
-        server.call("CONFIG SET repl-diskless-sync-delay 0");
-        server.awaitRehearsal(progress);
-        servers.put(each, server);
+  /**
+   * Each application gets new servers, so that none inherits another's memory or compiled code.
+   * Those of a group rehearse at the same time, and are then paused until they are needed.
+   */
+  private void measure(List<Application> group) throws IOException, InterruptedException {
+    try (Resources all = new Resources()) {
+      List<Trial> trials = new ArrayList<>();
+      for (Application application : group) {
+        trials.add(prepare(application, all.add(new Resources())));
       }
-      Measurement measurement =
-          new Measurement(driver, List.copyOf(servers.values()), duration(seconds));
+      for (Trial trial : trials) {
+        for (RunningServer server : trial.servers()) {
+          server.awaitRehearsal(progress);
+          server.process().pause();
+        }
+      }
+      for (Trial trial : trials) {
+        try (Resources _ = trial.resources()) {
+          measure(trial.application(), trial.servers());
+        } catch (IOException e) {
+          recordFailure(trial.application().title(), e);
+        }
+      }
+    }
+  }
+
+  private Trial prepare(Application application, Resources resources)
+      throws IOException, InterruptedException {
+    List<RunningServer> servers = new ArrayList<>();
+    for (Contender each : lineup.all()) {
+      servers.add(start(each, Durability.EVERYSEC.directives(), resources));
+      servers.getLast().call("CONFIG SET repl-diskless-sync-delay 0");
+    }
+    return new Trial(application, servers, resources);
+  }
+
+  private void measure(Application application, List<RunningServer> servers)
+      throws IOException, InterruptedException {
+    String title = application.title();
+    for (RunningServer server : servers) {
+      server.process().resume();
+    }
+    try (Driver driver = application.start(progress::println)) {
+      Measurement measurement = new Measurement(driver, servers, duration(seconds));
       Report.Row alone = row(title, measurement, duration(warmupSeconds));
-      for (Map.Entry<Contender, RunningServer> each : servers.entrySet()) {
-        String program = lineup.replicaProgram(each.getKey(), lineupOptions.redisServer());
-        each.getValue().attachReplica(program, List.of());
+      for (RunningServer server : servers) {
+        Contender master = server.process().contender();
+        server.attachReplica(lineup.replicaProgram(master, lineupOptions.redisServer()), List.of());
       }
       report.add(
           alone, row(title + ", with a replica", measurement, duration(replicaWarmupSeconds)));
