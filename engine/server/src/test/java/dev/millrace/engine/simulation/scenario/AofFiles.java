@@ -102,8 +102,12 @@ record AofFiles(SortedMap<String, SimulatedDisk.Length> files) {
   }
 
   long newestBase() {
-    NavigableMap<Long, SimulatedDisk.Length> bases = byOffset("base");
-    return bases.isEmpty() ? 0 : bases.lastKey();
+    return newestBaseUpTo(Long.MAX_VALUE);
+  }
+
+  long newestBaseUpTo(long offset) {
+    Long base = byOffset("base").floorKey(offset);
+    return base == null ? 0 : base;
   }
 
   /**

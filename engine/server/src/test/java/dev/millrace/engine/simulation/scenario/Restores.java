@@ -257,9 +257,12 @@ public final class Restores {
       return reported == -1 ? log.held().start() : reported;
     }
 
-    /** Whether retention has deleted what this offset needs, or files were lost. */
+    /** Whether what this offset needs is deleted by retention, lost, or not fetched yet. */
     private boolean mayRefuse(SegmentedLog log, long offset) {
-      return offset < Math.min(oldestOf(log), AofFiles.of(member).newestBase())
+      AofFiles files = AofFiles.of(member);
+      return offset < Math.min(oldestOf(log), files.newestBase())
+          || log.gaps().stream()
+              .anyMatch(gap -> gap.start() < offset && files.newestBaseUpTo(offset) < gap.end())
           || member.events.since(0, Event.REMOVAL)
           || mayLackRecordOfEmptyStart(log, offset);
     }
