@@ -21,7 +21,6 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
@@ -151,27 +150,34 @@ final class ClusterQueries {
 
   private void slots(Call call) {
     ReplyWriter reply = call.reply();
-    List<SlotRange> ranges = new ArrayList<>();
+    int ranges = 0;
+    reply.begin();
     for (int first = 0; first < SlotTable.SLOTS; ) {
       Node owner = cluster.slots().owner(first);
       int end = cluster.slots().endOfRange(first);
       if (owner != null) {
-        ranges.add(new SlotRange(first, end - 1));
+        range(call, first, end - 1, owner);
+        ranges++;
       }
       first = end;
     }
-    reply.array(ranges.size());
-    for (SlotRange range : ranges) {
-      Node master = cluster.slots().owner(range.first());
-      List<Node> serving = new ArrayList<>();
-      if (master != null) {
-        serving.add(master);
-        master.replicas().stream().filter(this::isAvailable).forEach(serving::add);
+    reply.endArray(ranges);
+  }
+
+  private void range(Call call, int first, int last, Node master) {
+    List<Node> replicas = master.replicas();
+    int available = 0;
+    for (Node replica : replicas) {
+      available += isAvailable(replica) ? 1 : 0;
+    }
+    call.reply().array(3L + available);
+    call.reply().integer(first);
+    call.reply().integer(last);
+    endpoint(call, master);
+    for (Node replica : replicas) {
+      if (isAvailable(replica)) {
+        endpoint(call, replica);
       }
-      reply.array(2 + serving.size());
-      reply.integer(range.first());
-      reply.integer(range.last());
-      serving.forEach(node -> endpoint(call, node));
     }
   }
 

@@ -24,8 +24,11 @@ class HostNameTest {
             busPort,
             "--cluster-announce-hostname",
             "first.example")) {
-      node.client().text("CLUSTER", "ADDSLOTSRANGE", 0, 16383);
-      assertThat(node.client().text("CLUSTER", "SLOTS")).contains("hostname, first.example");
+      assertThat(node.client().text("CLUSTER", "SLOTS")).isEqualTo("[]");
+      node.client().text("CLUSTER", "ADDSLOTSRANGE", 0, 9, 11, 11, 20, 16383);
+      assertThat(node.client().text("CLUSTER", "SLOTS"))
+          .containsSubsequence("[[0, 9, [", "]]], [11, 11, [", "]]], [20, 16383, [")
+          .endsWith("[hostname, first.example]]]]");
 
       node.client().text("CONFIG", "SET", "cluster-announce-hostname", "second.example");
       assertThat(node.client().text("CLUSTER", "SLOTS")).contains("hostname, second.example");

@@ -25,7 +25,11 @@ public final class KeyIteration {
   private final Database database;
   private final LongQueue expired = new LongQueue();
   private final long[] batch = new long[BATCH];
+  private final EntryVisitor addToBatch = this::addToBatch;
   private int batched;
+  private EntryVisitor visitor = _ -> {};
+  private boolean deletesExpired;
+  private long visited;
   private long live;
   private long drawn;
 
@@ -74,53 +78,70 @@ public final class KeyIteration {
   }
 
   /** KEYS: visits every live entry, and deletes none. The visitor must not change the keyspace. */
-  public void forEach(EntryVisitor visitor) {
-    keyspace.recentChanges().readAll();
-    batched = 0;
-    database
-        .tables()
-        .forEach(entry -> {
-          batch[batched++] = entry;
-          if (batched == BATCH) {
-            visitBatch(visitor);
-          }
-        });
-    visitBatch(visitor);
+  public void forEach(EntryVisitor to) {
+    begin(to, false);
+    database.tables().forEach(addToBatch);
+    visitBatch();
   }
 
-  private void visitBatch(EntryVisitor visitor) {
-    loaded = Memory.prefetch(batch, batched);
-    for (int i = 0; i < batched; i++) {
-      if (!keyspace.isExpired(batch[i])) {
-        visitor.visit(batch[i]);
-      }
-    }
-    batched = 0;
+  /** {@link #scan(long, long, long, EntryVisitor)} with a single step. */
+  public long scan(long cursor, EntryVisitor to) {
+    return scan(cursor, 1, 0, to);
   }
 
   /**
-   * One SCAN step. An entry that is present for the whole scan is visited at least once.
+   * SCAN: takes steps until it has visited {@code wanted} entries. An entry that is present for the
+   * whole scan is visited at least once.
    *
    * @param cursor 0 to begin, then the previous result
-   * @param visitor receives live entries; must not change the keyspace
+   * @param furtherSteps how many steps may follow the first
+   * @param to receives live entries; must not change the keyspace
    * @return the next cursor, 0 at the end
    */
-  public long scan(long cursor, EntryVisitor visitor) {
-    keyspace.recentChanges().readAll();
-    EntryTables tables = database.tables();
-    long next =
-        tables.scan(
-            cursor,
-            entry -> {
-              if (!keyspace.isExpired(entry)) {
-                visitor.visit(entry);
-              } else if (keyspace.expiryMode() == ExpiryMode.DELETE) {
-                expired.add(entry);
-              }
-            });
-    while (!expired.isEmpty()) {
-      database.expiry().expireNow(expired.remove());
-    }
+  public long scan(long cursor, long wanted, long furtherSteps, EntryVisitor to) {
+    begin(to, keyspace.expiryMode() == ExpiryMode.DELETE);
+    long next = cursor;
+    long stepsLeft = furtherSteps;
+    boolean isLast;
+    do {
+      next = database.tables().scan(next, addToBatch);
+      isLast = next == 0 || stepsLeft-- == 0;
+      // A deletion may shrink the table, which then shows entries again, so none may be batched.
+      if (isLast || visited + batched >= wanted || !expired.isEmpty()) {
+        visitBatch();
+        while (!expired.isEmpty()) {
+          database.expiry().expireNow(expired.remove());
+        }
+      }
+    } while (!isLast && visited < wanted);
     return next;
+  }
+
+  private void begin(EntryVisitor to, boolean deletes) {
+    keyspace.recentChanges().readAll();
+    visitor = to;
+    deletesExpired = deletes;
+    batched = 0;
+    visited = 0;
+  }
+
+  private void addToBatch(long entry) {
+    batch[batched++] = entry;
+    if (batched == BATCH) {
+      visitBatch();
+    }
+  }
+
+  private void visitBatch() {
+    loaded = Memory.prefetch(batch, batched);
+    for (int i = 0; i < batched; i++) {
+      if (!keyspace.isExpired(batch[i])) {
+        visited++;
+        visitor.visit(batch[i]);
+      } else if (deletesExpired) {
+        expired.add(batch[i]);
+      }
+    }
+    batched = 0;
   }
 }

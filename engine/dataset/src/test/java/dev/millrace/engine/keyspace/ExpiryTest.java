@@ -3,7 +3,10 @@ package dev.millrace.engine.keyspace;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -34,6 +37,39 @@ class ExpiryTest {
           fixture.db(0).iteration().scan(cursor, entry -> keys.add(KeyspaceFixture.key(entry)));
     } while (cursor != 0);
     return keys;
+  }
+
+  @Test
+  void aScanOfManyStepsShouldCountOnlyLiveKeysAndExpireEachOtherKeyOnce() {
+    SplittableRandom random = new SplittableRandom(1);
+    for (int round = 0; round < 40; round++) {
+      Set<String> live = new HashSet<>();
+      int percentLive = random.nextInt(round % 2 == 0 ? 10 : 100);
+      for (int i = 0; i < 500; i++) {
+        boolean isLive = random.nextInt(100) < percentLive;
+        fixture.set(0, "k" + i, "v", isLive ? Database.NO_EXPIRY : fixture.clock.millis);
+        if (isLive) {
+          live.add("k" + i);
+        }
+      }
+      fixture.clock.millis++;
+      fixture.expired.clear();
+      List<String> keys = new ArrayList<>();
+      long cursor = 0;
+      do {
+        int before = keys.size();
+        int wanted = random.nextInt(1, 100);
+        cursor =
+            fixture
+                .db(0)
+                .iteration()
+                .scan(cursor, wanted, Long.MAX_VALUE, each -> keys.add(KeyspaceFixture.key(each)));
+        assertThat(keys.size() - before).isBetween(cursor == 0 ? 0 : wanted, wanted + 30);
+      } while (cursor != 0);
+
+      assertThat(new HashSet<>(keys)).isEqualTo(live);
+      assertThat(fixture.expired).doesNotHaveDuplicates().hasSize(500 - live.size());
+    }
   }
 
   @Test

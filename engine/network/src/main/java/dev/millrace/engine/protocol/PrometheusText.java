@@ -17,17 +17,10 @@ import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 
 /** Writes metrics in Prometheus's text format. */
 public final class PrometheusText {
   public static final String CONTENT_TYPE = PrometheusTextFormatWriter.CONTENT_TYPE;
-
-  /**
-   * Matches a sample value at the end of a line. Labels never match, because their newlines are
-   * escaped.
-   */
-  private static final Pattern SAMPLE_VALUE = Pattern.compile(" (-?\\d+\\.\\d+(?:E\\d+)?)(?=\\n)");
 
   /**
    * The Prometheus metric type. Some established metrics have a name or labels that break the
@@ -52,10 +45,22 @@ public final class PrometheusText {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return SAMPLE_VALUE
-        .matcher(text.toString(StandardCharsets.UTF_8))
-        .replaceAll(
-            value -> " " + new BigDecimal(value.group(1)).stripTrailingZeros().toPlainString());
+    String written = text.toString(StandardCharsets.UTF_8);
+    StringBuilder plain = new StringBuilder(written.length());
+    // Every line has a space and ends in a newline; those in labels and help texts are escaped.
+    for (int line = 0; line < written.length(); ) {
+      int end = written.indexOf('\n', line);
+      int value = written.charAt(line) == '#' ? end : written.lastIndexOf(' ', end) + 1;
+      plain.append(written, line, value).append(plain(written.substring(value, end))).append('\n');
+      line = end + 1;
+    }
+    return plain.toString();
+  }
+
+  private static String plain(String value) {
+    return value.endsWith(".0") || (value.contains("E") && !value.contains("E-"))
+        ? new BigDecimal(value).stripTrailingZeros().toPlainString()
+        : value;
   }
 
   public static MetricSnapshot metric(

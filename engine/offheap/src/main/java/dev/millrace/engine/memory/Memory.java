@@ -301,18 +301,6 @@ public final class Memory {
     return Long.compare(aBytes, bBytes);
   }
 
-  /**
-   * Returns the index of the first byte at which two equally long ranges differ, or -1 if they are
-   * equal.
-   */
-  public static long mismatch(long a, long b, long bytes) {
-    if (CHECKED) {
-      CheckedMemory.require(a, bytes);
-      CheckedMemory.require(b, bytes);
-    }
-    return MemorySegment.mismatch(ALL, a, a + bytes, ALL, b, b + bytes);
-  }
-
   /** Copies {@code n} bytes from memory into an array. */
   public static void get(long address, byte[] to, int offset, int n) {
     if (CHECKED) {

@@ -1,5 +1,7 @@
 package dev.millrace.engine.struct;
 
+import dev.millrace.engine.memory.Memory;
+
 /**
  * A bidirectional cursor over a {@link Quicklist}, or over the standalone listpack of a small list.
  * It points at an element or past the end.
@@ -127,6 +129,22 @@ public final class QuicklistCursor {
   public void next() {
     position = position == PLAIN ? 0 : Listpack.next(content, position);
     if (position == 0 && node != 0) {
+      enter(QuicklistNode.next(node), 0);
+    }
+  }
+
+  /** Moves forward until the current element equals a string, or past the end. */
+  public void advanceTo(long address, int length) {
+    while (position != 0) {
+      if (position != PLAIN) {
+        position = Listpack.find(content, position, address, length, 0);
+      } else if (QuicklistNode.plainBytes(node) != length
+          || !Memory.equal(content, address, length)) {
+        position = 0;
+      }
+      if (position != 0 || node == 0) {
+        return;
+      }
       enter(QuicklistNode.next(node), 0);
     }
   }

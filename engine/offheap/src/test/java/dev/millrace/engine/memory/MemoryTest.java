@@ -60,7 +60,6 @@ class MemoryTest {
       assertThat(Memory.equalAscii(base, a.length, b)).isEqualTo(Arrays.equals(a, b));
       if (a.length == b.length) {
         assertThat(Memory.equal(base, there, a.length)).isEqualTo(Arrays.equals(a, b));
-        assertThat(Memory.mismatch(base, there, a.length)).isEqualTo(Arrays.mismatch(a, b));
         assertThat(Memory.hash(base, a.length) == Memory.hash(there, a.length))
             .isEqualTo(Arrays.equals(a, b));
       }

@@ -86,7 +86,7 @@ class HyperLogLogTest {
       }
       assertThat(HyperLogLog.toDense(sparse, bytes, converted)).isTrue();
       Memory.putByte(converted + 4, (byte) 0);
-      assertThat(Memory.mismatch(dense, converted, HyperLogLog.DENSE_BYTES)).isEqualTo(-1);
+      assertThat(Memory.equal(dense, converted, HyperLogLog.DENSE_BYTES)).isTrue();
       int[] histogram = new int[64];
       assertThat(HyperLogLog.count(sparse, bytes, histogram))
           .isEqualTo(HyperLogLog.count(dense, HyperLogLog.DENSE_BYTES, histogram));

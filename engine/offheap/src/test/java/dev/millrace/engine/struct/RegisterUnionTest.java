@@ -39,7 +39,7 @@ class RegisterUnionTest {
         assertThat(union.merge(value.address(), DENSE_BYTES)).isTrue();
         union.writeTo(value.address());
 
-        assertThat(Memory.mismatch(value.address(), expected.address(), DENSE_BYTES)).isEqualTo(-1);
+        assertThat(Memory.equal(value.address(), expected.address(), DENSE_BYTES)).isTrue();
         assertThat(union.count())
             .isEqualTo(HyperLogLog.count(expected.address(), DENSE_BYTES, new int[64]));
       }

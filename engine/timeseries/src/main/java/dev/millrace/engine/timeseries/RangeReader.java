@@ -89,7 +89,8 @@ final class RangeReader {
       takeLatest();
     }
     scan.open(series, from, query.to, query.direction);
-    while (rows < query.count && scan.next()) {
+    boolean isRowPerSample = width == 0 && !query.hasFilters();
+    while (rows < query.count && scan.next(isRowPerSample ? query.count - rows : Long.MAX_VALUE)) {
       take(scan.samples);
     }
     if (hasLatest && isForward) {

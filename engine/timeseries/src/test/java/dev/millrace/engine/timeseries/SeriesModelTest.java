@@ -9,6 +9,7 @@ import dev.millrace.engine.timeseries.store.Aggregator;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -58,6 +59,47 @@ class SeriesModelTest {
         }
       }
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"COMPRESSED", "UNCOMPRESSED"})
+  void runsOfLateSamplesAndRangesWithACountShouldMatchASortedMap(String encoding) {
+    SplittableRandom random = new SplittableRandom(4);
+    TreeMap<Long, Long> model = new TreeMap<>();
+    try (SeriesRunner series = new SeriesRunner()) {
+      series.play("TS.CREATE k CHUNK_SIZE 256 DUPLICATE_POLICY LAST ENCODING " + encoding);
+      for (int run = 0; run < 300; run++) {
+        long time = random.nextLong(1000);
+        for (int left = random.nextInt(12); left > 0; left--, time += random.nextInt(3)) {
+          long value = random.nextLong(1L << random.nextInt(30));
+          value = random.nextBoolean() ? value : model.getOrDefault(time, value);
+          series.play("TS.ADD k %d %d -> :%d".formatted(time, value, time));
+          model.put(time, value);
+        }
+        if (random.nextInt(8) == 0) {
+          series.play("TS.DEL k %d %d".formatted(Math.max(0, time - 20), time));
+          model.subMap(time - 20, true, time, true).clear();
+        }
+        long from = Math.max(0, time + random.nextInt(-10, 10));
+        int count = random.nextInt(1, 150);
+        String forward = "TS.RANGE k %d + COUNT %d".formatted(from, count);
+        series.play(forward + " -> " + replyOf(model.tailMap(from), count, Long.MAX_VALUE));
+        series.play(forward + " FILTER_BY_VALUE 0 99 -> " + replyOf(model.tailMap(from), count, 99));
+        series.play(
+            "TS.REVRANGE k - %d COUNT %d -> ".formatted(from, count)
+                + replyOf(model.headMap(from, true).descendingMap(), count, Long.MAX_VALUE));
+      }
+      series.play("TS.RANGE k - + -> " + replyOf(model));
+    }
+  }
+
+  private static String replyOf(Map<Long, Long> samples, int count, long valueMax) {
+    Map<Long, Long> first = new LinkedHashMap<>();
+    samples.entrySet().stream()
+        .filter(sample -> sample.getValue() <= valueMax)
+        .limit(count)
+        .forEach(sample -> first.put(sample.getKey(), sample.getValue()));
+    return replyOf(first);
   }
 
   private static String replyOf(Map<Long, Long> samples) {

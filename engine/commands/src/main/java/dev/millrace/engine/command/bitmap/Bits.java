@@ -7,6 +7,9 @@ import dev.millrace.engine.memory.Memory;
  * first byte. Stateless and thread-safe.
  */
 final class Bits {
+  private static final int BLOCK_WORDS = 256;
+  private static final int BLOCK_BYTES = BLOCK_WORDS * Long.BYTES;
+
   private Bits() {}
 
   /** How many bits are set in a range of bytes. */
@@ -53,14 +56,7 @@ final class Bits {
     int current = Memory.getByte(address + at) & 0xff;
     current = bit == 1 ? current & ~head : current | head;
     while (current == (skipped & 0xff)) {
-      at++;
-      if (lastByte - at >= Long.BYTES && Memory.getLong(address + at) == skipped) {
-        // Skip the run of all-0 or all-1 bytes. Its end is found by comparing the buffer with
-        // itself, shifted by 8 bytes.
-        long compared = lastByte + 1 - at - Long.BYTES;
-        long same = Memory.mismatch(address + at, address + at + Long.BYTES, compared);
-        at += Long.BYTES + (same < 0 ? compared : same);
-      }
+      at = skipWords(address + at + 1, address + lastByte + 1, skipped) - address;
       if (at > lastByte) {
         return -1;
       }
@@ -69,6 +65,28 @@ final class Bits {
     int wanted = bit == 1 ? current : ~current & 0xff;
     long position = (at << 3) + Integer.numberOfLeadingZeros(wanted << 24);
     return position <= last ? position : -1;
+  }
+
+  /** Skips the words that equal {@code skipped}, and returns the address after them. */
+  private static long skipWords(long from, long end, long skipped) {
+    long at = from;
+    // Words first, so that a search in a dense bitmap does not read a whole block.
+    for (int words = 1; end - at >= Long.BYTES && Memory.getLong(at) == skipped; words++) {
+      at += Long.BYTES;
+      while (words == BLOCK_WORDS && end - at >= BLOCK_BYTES && isBlockOf(at, skipped)) {
+        at += BLOCK_BYTES;
+      }
+    }
+    return at;
+  }
+
+  /** The JIT compiler vectorizes this loop, because it has no early exit. */
+  private static boolean isBlockOf(long address, long word) {
+    long differences = 0;
+    for (int i = 0; i < BLOCK_WORDS; i++) {
+      differences |= Memory.getLong(address + 8L * i) ^ word;
+    }
+    return differences == 0;
   }
 
   /**

@@ -13,6 +13,8 @@ import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.memory.Longs;
 import dev.millrace.engine.protocol.ReplyWriter;
+import dev.millrace.engine.struct.EntryVisitor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Commands over all keys of a database: KEYS, SCAN, RANDOMKEY, DBSIZE.
@@ -24,6 +26,7 @@ import dev.millrace.engine.protocol.ReplyWriter;
  */
 final class IterationCommands implements CommandGroup {
   private final Longs found = new Longs();
+  private final EntryVisitor addToFound = found::add;
   private final ScanOptions options = new ScanOptions();
 
   @Override
@@ -104,20 +107,17 @@ final class IterationCommands implements CommandGroup {
   private void scan(Call call) {
     long cursor = ScanOptions.cursor(call, 1);
     options.read(call, 2, true);
-    Database database = call.database();
     found.clear();
-    long stepsLeft = options.steps();
-    do {
-      cursor = database.iteration().scan(cursor, found::add);
-    } while (cursor != 0 && stepsLeft-- > 0 && found.size() < options.count());
+    cursor = call.database().iteration().scan(cursor, options.count(), options.steps(), addToFound);
+    String type = options.typeArgument() == 0 ? null : call.text(options.typeArgument());
     ReplyWriter reply = call.reply();
     reply.array(2);
-    reply.bulk(Long.toUnsignedString(cursor));
+    reply.bulkInteger(cursor);
     reply.begin();
     long shown = 0;
     for (long i = 0; i < found.size(); i++) {
       long entry = found.get(i);
-      if (isWanted(call, entry)) {
+      if (isWanted(call, entry, type)) {
         reply.bulk(Entry.keyAddress(entry), Entry.keyLength(entry));
         shown++;
       }
@@ -127,11 +127,9 @@ final class IterationCommands implements CommandGroup {
     found.clear();
   }
 
-  private boolean isWanted(Call call, long entry) {
-    int type = options.typeArgument();
+  private boolean isWanted(Call call, long entry, @Nullable String type) {
     return options.matches(Entry.keyAddress(entry), Entry.keyLength(entry))
-        && (type == 0
-            || call.text(type).equalsIgnoreCase(call.keyspace().inspection().typeName(entry)));
+        && (type == null || type.equalsIgnoreCase(call.keyspace().inspection().typeName(entry)));
   }
 
   private void randomKey(Call call) {

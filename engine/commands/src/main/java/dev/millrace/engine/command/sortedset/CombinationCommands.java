@@ -37,6 +37,9 @@ final class CombinationCommands implements CommandGroup {
   private static final byte[] WITHSCORES = ascii("withscores");
   private static final byte[] LIMIT = ascii("limit");
 
+  /** Hashing the members of a listpack takes about as long as this many searches in it. */
+  private static final int SEARCHES_PER_HASHING = 16;
+
   private enum Operation {
     UNION("zunionstore"),
     INTER("zinterstore"),
@@ -61,6 +64,7 @@ final class CombinationCommands implements CommandGroup {
   private final SortedSetKeys keys;
   private final ValueTypes types;
   private final SortedSetBuilder result;
+  private final SortedSetBuilder excluded;
   private final SortedSetCursor cursor;
 
   // Arguments of the current command.
@@ -76,6 +80,7 @@ final class CombinationCommands implements CommandGroup {
     this.keys = keys;
     this.types = types;
     this.result = keys.type.builder();
+    this.excluded = keys.type.builder();
     this.cursor = keys.type.cursor();
   }
 
@@ -240,12 +245,7 @@ final class CombinationCommands implements CommandGroup {
         Source first = sources[0];
         first.forEach((member, score) -> intersect(member, weighted(score, first)));
       }
-      case DIFF ->
-          sources[0].forEach((member, score) -> {
-            if (isInNoOther(member)) {
-              result.add(score, member);
-            }
-          });
+      case DIFF -> subtract();
     }
     result.order();
     sources = new Source[0];
@@ -285,9 +285,41 @@ final class CombinationCommands implements CommandGroup {
     return true;
   }
 
+  private void subtract() {
+    excluded.begin(0);
+    try {
+      for (int i = 1; i < sources.length; i++) {
+        if (isHashed(sources[i])) {
+          sources[i].forEach((member, _) -> exclude(member));
+        }
+      }
+      sources[0].forEach((member, score) -> {
+        if (isInNoOther(member)) {
+          result.add(score, member);
+        }
+      });
+    } finally {
+      excluded.discard();
+    }
+  }
+
+  private void exclude(Element member) {
+    if (excluded.find(member) == 0) {
+      excluded.add(0, member);
+    }
+  }
+
+  /** Whether a source's members go into {@link #excluded}, to avoid quadratic time. */
+  private boolean isHashed(Source subtracted) {
+    return sources[0].size > SEARCHES_PER_HASHING && subtracted.isListpack();
+  }
+
   private boolean isInNoOther(Element member) {
+    if (excluded.size() > 0 && excluded.find(member) != 0) {
+      return false;
+    }
     for (int i = 1; i < sources.length; i++) {
-      if (sources[i].find(member)) {
+      if (!isHashed(sources[i]) && sources[i].find(member)) {
         return false;
       }
     }

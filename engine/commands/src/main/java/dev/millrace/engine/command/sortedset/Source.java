@@ -35,6 +35,11 @@ final class Source {
     }
   }
 
+  /** Whether {@link #find} has to compare the members one by one. */
+  boolean isListpack() {
+    return entry != 0 && (isSet ? sets.isListpack(entry) : sortedSets.isListpack(entry));
+  }
+
   /** Whether the member exists; if so, {@link #score} returns its score. */
   boolean find(Element member) {
     if (entry == 0) {

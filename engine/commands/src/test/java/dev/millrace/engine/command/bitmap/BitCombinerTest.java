@@ -6,8 +6,8 @@ import dev.millrace.engine.command.bitmap.BitCombiner.Operation;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import java.util.SplittableRandom;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class BitCombinerTest {
@@ -44,15 +44,16 @@ class BitCombinerTest {
     }
   }
 
-  @Test
-  void shouldFindAndCountASingleBitInAnyRange() {
-    try (Region region = new Region(100)) {
-      for (int round = 0; round < 20_000; round++) {
+  @ParameterizedTest
+  @CsvSource({"100, 20000", "12000, 300"})
+  void shouldFindAndCountASingleBitInAnyRange(int bytes, int rounds) {
+    try (Region region = new Region(bytes)) {
+      for (int round = 0; round < rounds; round++) {
         int bit = random.nextInt(2);
-        int position = random.nextInt(800);
-        int first = random.nextInt(800);
-        int last = random.nextInt(first, 800);
-        Memory.fill(region.address(), 100, (byte) (bit - 1));
+        int position = random.nextInt(8 * bytes);
+        int first = random.nextInt(8 * bytes);
+        int last = random.nextInt(first, 8 * bytes);
+        Memory.fill(region.address(), bytes, (byte) (bit - 1));
         Bits.putField(region.address(), position, 1, bit);
         int found = position >= first && position <= last ? 1 : 0;
 

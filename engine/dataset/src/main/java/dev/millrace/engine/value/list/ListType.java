@@ -287,10 +287,7 @@ public final class ListType implements StoredType, ValueLoader {
       long address,
       int length) {
     seek(entry, 0, cursor);
-    while (cursor.isOnElement() && !isAt(cursor, pivotAddress, pivotLength)) {
-      cursor.next();
-    }
-    if (!cursor.isOnElement()) {
+    if (!find(true, pivotAddress, pivotLength)) {
       return 0;
     }
     applyLimits();
@@ -313,9 +310,19 @@ public final class ListType implements StoredType, ValueLoader {
     return to;
   }
 
-  private boolean isAt(QuicklistCursor at, long address, int length) {
-    at.read(element);
-    return element.equalTo(address, length);
+  /** Moves the cursor until its element equals a string; false if none does. */
+  private boolean find(boolean forward, long address, int length) {
+    if (forward) {
+      cursor.advanceTo(address, length);
+      return cursor.isOnElement();
+    }
+    for (; cursor.isOnElement(); cursor.previous()) {
+      cursor.read(element);
+      if (element.equalTo(address, length)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /**
@@ -333,11 +340,7 @@ public final class ListType implements StoredType, ValueLoader {
     applyLimits();
     seek(entry, forward ? 0 : -1, cursor);
     long lp = isPacked(entry) ? Entry.inlineAddress(entry) : 0;
-    while (cursor.isOnElement() && removed < limit) {
-      if (!isAt(cursor, address, length)) {
-        cursor.move(forward);
-        continue;
-      }
+    while (removed < limit && find(forward, address, length)) {
       if (removed == 0 && lp == 0) {
         openForWrite(database, entry, hash);
       } else if (removed == 0) {

@@ -76,6 +76,10 @@ public final class SetType extends PackedOrTable {
 
   // Reading
 
+  public boolean isListpack(long entry) {
+    return Entry.encoding(entry) == LISTPACK;
+  }
+
   @Override
   protected boolean isTable(long entry) {
     return Entry.encoding(entry) == TABLE;

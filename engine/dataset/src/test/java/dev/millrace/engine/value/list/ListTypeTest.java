@@ -100,6 +100,8 @@ class ListTypeTest {
       return switch (random.nextInt(6)) {
         case 0 -> Integer.toString(random.nextInt(1000));
         case 1 -> random.nextInt(30) == 0 ? "x".repeat(random.nextInt(12_000)) : "";
+        // Each takes a node of its own, and they differ only in their last byte.
+        case 2 -> (random.nextInt(10) == 0 ? "y".repeat(9_000) : "") + random.nextInt(2);
         default -> "value " + random.nextInt(20);
       };
     }

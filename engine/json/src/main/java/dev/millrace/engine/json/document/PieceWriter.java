@@ -40,6 +40,9 @@ final class PieceWriter implements AutoCloseable {
    */
   private final long[] nameHashes = new long[BYTES_MAX / 4];
 
+  /** The end of the token that {@link #addPiece} takes next. A long string is scanned only once. */
+  private long nextEnd;
+
   PieceWriter(SlabAllocator memory, PieceWalks walks) {
     this.memory = memory;
     this.walks = walks;
@@ -104,6 +107,7 @@ final class PieceWriter implements AutoCloseable {
   private void split(long text, int length) {
     int parts = Math.ceilDiv(length, BYTES_MAX);
     long kept = text;
+    nextEnd = tokenEnd(text, text + length);
     for (long at = text; at < text + length; ) {
       int size = parts == 1 ? length : Math.min(BYTES_MAX, length / parts + BYTES_MIN / 4);
       at = addPiece(at, text + length, size);
@@ -121,12 +125,9 @@ final class PieceWriter implements AutoCloseable {
     int commas = 0;
     int names = 0;
     long at = from;
-    while (at < limit) {
+    long end = nextEnd;
+    while (at < limit && (end - from <= size || at == from)) {
       byte octet = Memory.getByte(at);
-      long end = tokenEnd(at, limit);
-      if (end - from > size && at > from) {
-        break;
-      }
       if ((octet | 0x20) == '{') {
         depth++;
       } else if ((octet | 0x20) == '}' && --depth < low) {
@@ -139,7 +140,9 @@ final class PieceWriter implements AutoCloseable {
         nameHashes[names++] = Memory.hash(at, end - at);
       }
       at = end;
+      end = tokenEnd(at, limit);
     }
+    nextEnd = end;
     long row = rows.extend(Piece.ROW_BYTES);
     long createdRow = created.extend(Piece.ROW_BYTES);
     // Store a null address first, so that cleanup frees nothing if the allocation fails.
@@ -155,6 +158,9 @@ final class PieceWriter implements AutoCloseable {
 
   /** Returns the end of a token. A member name and its colon count as one token. */
   private static long tokenEnd(long at, long limit) {
+    if (at == limit) {
+      return limit;
+    }
     switch (Memory.getByte(at)) {
       case '"' -> {
         long end = Strings.end(at, limit);

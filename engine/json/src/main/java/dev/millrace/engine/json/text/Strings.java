@@ -22,10 +22,12 @@ public final class Strings {
     while (true) {
       if (at + Long.BYTES <= limit) {
         long found = quotesAndBackslashes(Memory.getLong(at));
-        at += Long.numberOfTrailingZeros(found) >>> 3;
         if (found == 0) {
+          // A constant step, so that the next load need not wait for this word's result.
+          at += Long.BYTES;
           continue;
         }
+        at += Long.numberOfTrailingZeros(found) >>> 3;
       }
       byte octet = Memory.getByte(at++);
       if (octet == '"') {
@@ -41,10 +43,11 @@ public final class Strings {
       if (at + Long.BYTES <= limit) {
         long word = Memory.getLong(at);
         long found = quotesAndBackslashes(word) | (word | word - ' ' * ONES) & HIGH_BITS;
-        at += Long.numberOfTrailingZeros(found) >>> 3;
         if (found == 0) {
+          at += Long.BYTES;
           continue;
         }
+        at += Long.numberOfTrailingZeros(found) >>> 3;
       }
       byte octet = Memory.getByte(at);
       int bytes =

@@ -37,6 +37,19 @@ class PiecesTest {
   }
 
   @Test
+  void aStringLongerThanAPieceShouldBeAPieceOfItsOwn() {
+    String text = "\"" + "a\\\"".repeat(PieceWriter.BYTES_MAX) + "\"";
+    String json = "{" + text + ":" + text + ",\"z\":[" + text + ",1]}";
+    try (CommandRunner runner = new CommandRunner(RedisVersion.V8_8, 1, new JsonPlugin())) {
+      runner.wire("JSON.SET", "k", "$", json);
+
+      assertThat(blocks(runner)).hasSize(6);
+      assertThat(runner.wire("JSON.GET", "k")).endsWith("\n" + json + "\r\n");
+      assertThat(runner.wire("JSON.GET", "k", "z[1]")).isEqualTo("$1\r\n1\r\n");
+    }
+  }
+
+  @Test
   void repeatedArrayLookupsShouldNotRescanEarlierElements() {
     Budget budget = new Budget();
     Document document = new Document(budget);

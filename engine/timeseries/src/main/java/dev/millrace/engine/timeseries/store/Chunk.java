@@ -9,6 +9,7 @@ import dev.millrace.engine.memory.Memory;
  * <pre>
  *  0 first time    8 first value   16 last time   24 last value   32 last time step   40 data
  * 48 count (4)    52 bits used (4)   56 capacity in bytes (4)   60 window (2)   62 encoding (1)
+ * 64 bookmark: time   72 value   80 time step   88 samples (4)   92 bits (4)   96 window (2)
  * </pre>
  *
  * <p>Uncompressed data is an array of {@link Samples}. Compressed data is a Gorilla bit stream,
@@ -23,6 +24,10 @@ import dev.millrace.engine.memory.Memory;
  *
  * <p>The window is the number of leading zeros × 256 + the number of trailing zeros. Unused bits of
  * the last used word are zero.
+ *
+ * <p>The bookmark is the state of a {@link ChunkReader} just before the last edit. Late samples
+ * mostly arrive in time order, so the next edit need not decode the chunk from its start. It is
+ * always true, because no edit changes what lies before it. It is not saved.
  */
 public final class Chunk {
   static final int FIRST_TIME = 0;
@@ -36,7 +41,13 @@ public final class Chunk {
   static final int CAPACITY = 56;
   static final int WINDOW = 60;
   static final int ENCODING = 62;
-  static final int BYTES = 64;
+  static final int BOOKMARK_TIME = 64;
+  static final int BOOKMARK_VALUE = 72;
+  static final int BOOKMARK_STEP = 80;
+  static final int BOOKMARK_INDEX = 88;
+  static final int BOOKMARK_POSITION = 92;
+  static final int BOOKMARK_WINDOW = 96;
+  static final int BYTES = 104;
 
   static final int NO_WINDOW = 32 << 8 | 32;
   static final int TIME_CLASS_MAX = 6;

@@ -47,6 +47,31 @@ final class ChunkReader {
     window = other.window;
   }
 
+  /** Opens a chunk, and skips the samples before a time. */
+  void openFrom(long chunk, long firstTime) {
+    open(chunk);
+    if (Memory.getInt(chunk + Chunk.BOOKMARK_INDEX) > 0
+        && Memory.getLong(chunk + Chunk.BOOKMARK_TIME) < firstTime) {
+      index = Memory.getInt(chunk + Chunk.BOOKMARK_INDEX);
+      position = Memory.getInt(chunk + Chunk.BOOKMARK_POSITION);
+      time = Memory.getLong(chunk + Chunk.BOOKMARK_TIME);
+      value = Memory.getLong(chunk + Chunk.BOOKMARK_VALUE);
+      step = Memory.getLong(chunk + Chunk.BOOKMARK_STEP);
+      window = Memory.getShort(chunk + Chunk.BOOKMARK_WINDOW);
+    }
+    skipThrough(firstTime - 1);
+  }
+
+  /** Moves the bookmark of the open chunk here. */
+  void bookmark(long chunk) {
+    Memory.putInt(chunk + Chunk.BOOKMARK_INDEX, index);
+    Memory.putInt(chunk + Chunk.BOOKMARK_POSITION, position);
+    Memory.putLong(chunk + Chunk.BOOKMARK_TIME, time);
+    Memory.putLong(chunk + Chunk.BOOKMARK_VALUE, value);
+    Memory.putLong(chunk + Chunk.BOOKMARK_STEP, step);
+    Memory.putShort(chunk + Chunk.BOOKMARK_WINDOW, (short) window);
+  }
+
   boolean next() {
     return read(0, 1, Long.MAX_VALUE) == 1;
   }

@@ -187,6 +187,7 @@ final class ChunkWriter implements AutoCloseable {
     copyTo(chunk, original, original + Chunk.BYTES);
     rest.openAt(original, at);
     endAt(chunk, at);
+    at.bookmark(chunk);
     return rest;
   }
 
@@ -230,12 +231,26 @@ final class ChunkWriter implements AutoCloseable {
     at += head;
     long word = Chunk.data(chunk) + (Chunk.bits(chunk) >>> 3);
     Memory.putInt(chunk + Chunk.BITS, Chunk.bits(chunk) + end - at);
-    for (; at < end; at += Long.SIZE, word += Long.BYTES) {
-      Memory.putLong(word, rest.bitsAt(at, Math.min(Long.SIZE, end - at)));
+    if (at < end) {
+      int words = (end - at - 1) / Long.SIZE;
+      copyShifted(Chunk.data(original) + (at >>> 6 << 3), at & 63, word, words);
+      at += words * Long.SIZE;
+      Memory.putLong(word + (long) words * Long.BYTES, rest.bitsAt(at, end - at));
     }
     Memory.copy(original + Chunk.LAST_TIME, chunk + Chunk.LAST_TIME, Chunk.DATA - Chunk.LAST_TIME);
     Memory.putShort(chunk + Chunk.WINDOW, (short) Chunk.window(original));
     Memory.putInt(chunk + Chunk.COUNT, Chunk.count(chunk) + Chunk.count(original) - rest.index);
+  }
+
+  /** Copies words that begin {@code skipped} bits into the source. It reads one word more. */
+  private static void copyShifted(long from, int skipped, long to, int words) {
+    long low = Memory.getLong(from);
+    for (int i = 0; i < words; i++) {
+      long high = Memory.getLong(from + 8L * i + 8);
+      // Two shifts, because one by 64 would do nothing.
+      Memory.putLong(to + 8L * i, low >>> skipped | high << 1 << (63 - skipped));
+      low = high;
+    }
   }
 
   @Override

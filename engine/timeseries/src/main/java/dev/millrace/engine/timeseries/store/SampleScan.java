@@ -41,12 +41,19 @@ public final class SampleScan implements AutoCloseable {
 
   /** Reads at least one sample, or returns false at the end. */
   public boolean next() {
+    return next(Long.MAX_VALUE);
+  }
+
+  /**
+   * Like {@link #next()}, for a caller that ends the scan once it has this many more samples. The
+   * rest of their chunk may be left out.
+   */
+  public boolean next(long wanted) {
     boolean isForward = direction == Direction.FORWARD;
     while (chunk != 0
         && (isForward ? Chunk.firstTime(chunk) <= to : Chunk.lastTime(chunk) >= from)) {
-      int count = Chunk.count(chunk);
-      reader.open(chunk);
-      reader.skipThrough(from - 1);
+      int count = isForward ? (int) Math.min(wanted, Chunk.count(chunk)) : Chunk.count(chunk);
+      reader.openFrom(chunk, from);
       samples.size(reader.read(samples.reserve(count), count, to));
       chunk = isForward ? chunks.next() : chunks.previous();
       if (samples.size() > 0) {

@@ -80,8 +80,7 @@ public final class SampleStore {
 
   private long readUpTo(long series, long time) {
     long chunk = chunks.seek(series, time);
-    reader.open(chunk);
-    reader.skipThrough(time - 1);
+    reader.openFrom(chunk, time);
     return chunk;
   }
 
@@ -89,6 +88,7 @@ public final class SampleStore {
   public boolean insert(long series, long time, double offered, DuplicatePolicy policy) {
     long chunk = readUpTo(series, time);
     double value = offered;
+    boolean isStored = false;
     duplicate.openAt(chunk, reader);
     if (duplicate.skipThrough(time) > 0) {
       double stored = Double.longBitsToDouble(duplicate.value);
@@ -96,11 +96,16 @@ public final class SampleStore {
         return false;
       }
       value = policy.merge(stored, offered);
+      isStored = bitsOf(value) == duplicate.value;
     }
     walks.aboutToChange(series, chunk);
     if (Chunk.capacity(chunk) > Series.chunkSize(series) * SPLIT_FACTOR && Chunk.count(chunk) > 1) {
       split(series, chunk);
       chunk = readUpTo(series, time);
+    }
+    if (isStored) {
+      reader.bookmark(chunk);
+      return true;
     }
     long firstTime = Chunk.firstTime(chunk);
     Series.addCount(series, 1L - writer.cut(chunk, reader).skipThrough(time));
@@ -154,8 +159,7 @@ public final class SampleStore {
 
   private void deleteWithin(long series, long chunk, long from, long to) {
     walks.aboutToChange(series, chunk);
-    reader.open(chunk);
-    reader.skipThrough(from - 1);
+    reader.openFrom(chunk, from);
     Series.addCount(series, -writer.cut(chunk, reader).skipThrough(to));
     writer.appendRest(series, chunk);
     writer.shrink(series, chunk);
