@@ -25,7 +25,9 @@ class PrometheusTextTest {
   void onlyTheValueOfASampleShouldBeMadePlain(double value, String expected) {
     Map<Labels, Double> series = Map.of(Labels.of("a", "é 1.0\n"), value);
 
-    assertThat(PrometheusText.of(List.of(PrometheusText.metric(MetricType.GAUGE, "m", "Of 2.0", series))))
+    assertThat(
+            PrometheusText.of(
+                List.of(PrometheusText.metric(MetricType.GAUGE, "m", "Of 2.0", series))))
         .isEqualTo("# HELP m Of 2.0\n# TYPE m gauge\nm{a=\"é 1.0\\n\"} " + expected + "\n");
   }
 }

@@ -84,7 +84,8 @@ class SeriesModelTest {
         int count = random.nextInt(1, 150);
         String forward = "TS.RANGE k %d + COUNT %d".formatted(from, count);
         series.play(forward + " -> " + replyOf(model.tailMap(from), count, Long.MAX_VALUE));
-        series.play(forward + " FILTER_BY_VALUE 0 99 -> " + replyOf(model.tailMap(from), count, 99));
+        series.play(
+            forward + " FILTER_BY_VALUE 0 99 -> " + replyOf(model.tailMap(from), count, 99));
         series.play(
             "TS.REVRANGE k - %d COUNT %d -> ".formatted(from, count)
                 + replyOf(model.headMap(from, true).descendingMap(), count, Long.MAX_VALUE));
