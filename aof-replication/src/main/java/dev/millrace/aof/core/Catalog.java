@@ -11,7 +11,7 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.OffsetRange;
 import dev.millrace.backlog.ReplicationHistory;
 import java.io.IOException;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
@@ -193,7 +193,11 @@ public final class Catalog implements AutoCloseable {
   /** Describes the segments, oldest first. */
   public List<SegmentInfo> segmentInfos() {
     long end = tail.written();
-    return Arrays.stream(segments.all()).map(s -> s.info(end)).toList();
+    List<SegmentInfo> infos = new ArrayList<>();
+    for (Segment segment : segments.all()) {
+      infos.add(segment.info(end));
+    }
+    return infos;
   }
 
   /** The segments with their sums, for searches by offset. */

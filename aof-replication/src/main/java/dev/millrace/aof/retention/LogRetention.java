@@ -183,9 +183,12 @@ public final class LogRetention {
 
   /** The retention limit that caused the last segment deletion; initially the size limit. */
   public RetentionLimit lastLimit() {
-    return Arrays.stream(log.segments()).anyMatch(Segment::isBad)
-        ? RetentionLimit.BAD_SEGMENT
-        : retirement.lastLimit;
+    for (Segment segment : log.segments()) {
+      if (segment.isBad()) {
+        return RetentionLimit.BAD_SEGMENT;
+      }
+    }
+    return retirement.lastLimit;
   }
 
   /**

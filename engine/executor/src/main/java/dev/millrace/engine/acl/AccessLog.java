@@ -1,6 +1,7 @@
 package dev.millrace.engine.acl;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -81,7 +82,7 @@ final class AccessLog {
 
   /** The newest entries. */
   List<Entry> newest(long count) {
-    return entries.stream().limit(Math.max(0, count)).toList();
+    return new ArrayList<>(entries).subList(0, Math.clamp(count, 0, entries.size()));
   }
 
   void clear() {

@@ -17,8 +17,8 @@ import java.util.function.LongSupplier;
 public final class ReplyOrder {
   /** The AOF that a write reaches first. */
   public interface Aof {
-    /** Whether clients' writes belong in an AOF that a restart loads, now or after its base. */
-    boolean takesWrites();
+    /** Whether there is an AOF that must have a write before its reply leaves. */
+    boolean isAwaited();
 
     /** The offset up to which the AOF, which must exist, is written. Any thread. */
     long writtenOffset();
@@ -124,7 +124,7 @@ public final class ReplyOrder {
     Awaited next =
         !settings.writesBeforeReply()
             ? Awaited.NOTHING
-            : aof.takesWrites() ? Awaited.AOF_AND_REPLICAS : Awaited.REPLICAS;
+            : aof.isAwaited() ? Awaited.AOF_AND_REPLICAS : Awaited.REPLICAS;
     // Reads first, or a write could overtake a read of the same connection.
     reads.turn(mayHoldReads && next == Awaited.AOF_AND_REPLICAS);
     if (next != awaited) {

@@ -34,12 +34,17 @@ public final class ByteText {
 
   /** Replaces each character that would end a line of a reply with an underscore. */
   public static String inOneLine(String bytes) {
-    // INFO has hundreds of fields, and nearly all are printable ASCII.
-    for (int i = 0; i < bytes.length(); i++) {
-      if (bytes.charAt(i) < ' ' || bytes.charAt(i) > '~') {
-        return LINE_END.matcher(bytes).replaceAll("_");
+    return isPrintable(bytes) ? bytes : LINE_END.matcher(bytes).replaceAll("_");
+  }
+
+  /** Whether all characters are printable ASCII. */
+  public static boolean isPrintable(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      char c = text.charAt(i);
+      if (c < ' ' || c > '~') {
+        return false;
       }
     }
-    return bytes;
+    return true;
   }
 }

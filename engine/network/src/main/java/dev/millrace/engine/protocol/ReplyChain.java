@@ -172,9 +172,13 @@ public abstract sealed class ReplyChain permits ReplyWriter {
 
   /** Appends bytes that are already RESP-encoded. */
   public void raw(byte[] bytes) {
+    raw(bytes, bytes.length);
+  }
+
+  void raw(byte[] bytes, int length) {
     int from = 0;
-    while (from < bytes.length) {
-      int n = (int) Math.min(bytes.length - from, spaceFor(bytes.length - from));
+    while (from < length) {
+      int n = (int) Math.min(length - from, spaceFor(length - from));
       Memory.put(at, bytes, from, n);
       at += n;
       from += n;

@@ -316,14 +316,19 @@ public final class ReplyWriter extends ReplyChain {
    * RESP2).
    */
   public void verbatim(String format, byte[] text) {
+    verbatim(format, text, text.length);
+  }
+
+  /** Like {@link #verbatim(String, byte[])}, for the start of an array. */
+  public void verbatim(String format, byte[] text, int length) {
     assert format.length() == 3;
     if (protocol == 2) {
-      bulk(text);
-      return;
+      header((byte) '$', length);
+    } else {
+      header((byte) '=', length + 4L);
+      chars(format + ':', false);
     }
-    header((byte) '=', text.length + 4L);
-    chars(format + ':', false);
-    raw(text);
+    raw(text, length);
     crlf();
   }
 

@@ -80,6 +80,7 @@ public final class AofLifeCycle implements AofDurability, ReplyOrder.Aof {
   private String changeFailure = "";
 
   private Runnable beforeRestart = () -> {};
+  private boolean isAnyAofAwaited;
 
   // Read by the journal's thread too.
   private volatile Purpose purpose = Purpose.NONE;
@@ -183,7 +184,17 @@ public final class AofLifeCycle implements AofDurability, ReplyOrder.Aof {
   }
 
   @Override
-  public boolean takesWrites() {
+  public boolean isAwaited() {
+    return takesWrites() || (isAnyAofAwaited && state.hasJournal());
+  }
+
+  /** Makes replies wait for an AOF for replicas too, so that the warm-up runs that code. */
+  public void awaitAnyAof() {
+    isAnyAofAwaited = true;
+  }
+
+  /** Whether clients' writes belong in an AOF that a restart loads, now or after its base. */
+  boolean takesWrites() {
     // Also before the first base, which another thread completes at any moment.
     return isNeededByClients() && state != LogState.STARTING;
   }

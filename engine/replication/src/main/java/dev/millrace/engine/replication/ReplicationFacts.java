@@ -202,10 +202,17 @@ final class ReplicationFacts implements ReplicationStatus {
   }
 
   private static void writeSegments(InfoWriter out, List<SegmentInfo> segments) {
+    int compressed = 0;
+    long plainBytes = 0;
+    long storedBytes = 0;
+    for (SegmentInfo segment : segments) {
+      compressed += segment.isCompressed() ? 1 : 0;
+      plainBytes += segment.range().lengthBytes();
+      storedBytes += segment.storedBytes();
+    }
     out.field("log_segments", segments.size());
-    out.field(
-        "log_compressed_segments", segments.stream().filter(SegmentInfo::isCompressed).count());
-    out.field("log_plain_bytes", segments.stream().mapToLong(s -> s.range().lengthBytes()).sum());
-    out.field("log_stored_bytes", segments.stream().mapToLong(SegmentInfo::storedBytes).sum());
+    out.field("log_compressed_segments", compressed);
+    out.field("log_plain_bytes", plainBytes);
+    out.field("log_stored_bytes", storedBytes);
   }
 }

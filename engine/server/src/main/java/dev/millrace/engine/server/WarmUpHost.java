@@ -58,10 +58,11 @@ record WarmUpHost(Subsystems server, CurrentLink link, AtomicReference<WarmUp.St
     Plugins plugins = Plugins.load();
     Config config = new Config(Mode.STANDALONE, plugins::declare);
     configurer.configure(config);
-    return new Temporary(new Server(machine, config, plugins, Supervision.NONE, onFatal, () -> {}));
+    Server guest = new Server(machine, config, plugins, Supervision.NONE, onFatal, () -> {});
+    return new Temporary(guest, config().persistence.appendonly.value());
   }
 
-  private record Temporary(Server server) implements Guest {
+  private record Temporary(Server server, boolean repliesAwaitAof) implements Guest {
     @Override
     public void start() throws IOException {
       server.start();
@@ -75,6 +76,9 @@ record WarmUpHost(Subsystems server, CurrentLink link, AtomicReference<WarmUp.St
           .core()
           .requests()
           .submit(() -> {
+            if (repliesAwaitAof) {
+              parts.storage().lifeCycle().awaitAnyAof();
+            }
             requests.startForReplicas();
             boolean _ = requests.startForFullSync(parts.core().clock().getAsLong());
           });

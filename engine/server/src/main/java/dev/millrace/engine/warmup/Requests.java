@@ -1,21 +1,11 @@
 package dev.millrace.engine.warmup;
 
-import dev.millrace.engine.client.RequestWriter;
-import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
- * The requests of the warm-up: the common commands of each type, with varied sizes. The variety
- * matters, because the JIT compiler discards code when that first takes a new branch.
+ * The requests of a write peak: the common commands of each type, in any order.
  *
  * <p>Owned by: one thread.
  */
@@ -23,20 +13,7 @@ final class Requests {
   /** The most that {@link #put} or {@link #putBulk} adds. */
   static final int BYTES_MAX = 48 << 10;
 
-  /** A rate limiter. */
-  static final String SCRIPT =
-      "local n = redis.call('INCR', KEYS[1])"
-          + " if n == 1 then redis.call('PEXPIRE', KEYS[1], ARGV[1]) end return n";
-
-  /**
-   * Each line is a kind of request. A semicolon separates commands that are sent together.
-   *
-   * <pre>
-   *   %d  a digit, drawn for each use     %i  an integer     %t  a short text    %S  the script
-   *   %k  a key's prefix of any length    %f  a fraction     %v  a value         %H  its SHA-1
-   *   %L  a value of up to 20 KB          %D  one of 4 KB
-   * </pre>
-   */
+  /** Each line is a kind of request, written as in {@link Templates}. */
   private static final List<String> KINDS =
       """
       GET %ks%d%d%d
@@ -78,9 +55,9 @@ final class Requests {
       PFADD p %d%d%d%d%d%d; SETBIT bits 1%d%d%d%d 1
       PUBLISH channel%d %t
       MULTI; INCR n%d%d%d; SET %ks%d%d%d %t; EXPIRE n%d%d%d 1; EXEC
-      EVALSHA %H 1 rate%d%d%d%d 500
-      EVALSHA %H 1 %kr%d%d 60000
-      EVAL %S 1 rate%d%d%d 50
+      EVALSHA @limit 1 rate%d%d%d%d 500
+      EVALSHA @limit 1 %kr%d%d 60000
+      EVAL @@limit 1 rate%d%d%d 50
       """
           .lines()
           .toList();
@@ -98,28 +75,16 @@ final class Requests {
 
   private static final int SIMPLE_KINDS = 5;
   private static final int VARIANTS = 48;
-  private static final char DIGIT = '\0';
-  private static final List<String> PREFIXES =
-      List.of("", "user:0000", "application:module:0000000000000000000000:");
-
-  /** One encoded request, and the positions of its random digits. */
-  private record Request(byte[] bytes, int[] digits) {}
 
   private final SplittableRandom random;
-  private final List<List<Request>> variants;
-  private final List<Request> bulk;
+  private final List<Templates.Request> kinds;
+  private final List<Templates.Request> bulk;
 
   Requests(SplittableRandom random) {
     this.random = random;
-    variants =
-        KINDS.stream()
-            .map(kind -> Stream.generate(() -> draw(kind)).limit(VARIANTS).toList())
-            .toList();
-    bulk = BULK.stream().map(this::draw).toList();
-  }
-
-  static byte[] encode(String... arguments) {
-    return RequestWriter.encode(StandardCharsets.ISO_8859_1, List.of(arguments));
+    Templates templates = new Templates(random);
+    kinds = KINDS.stream().map(line -> templates.draw(line, VARIANTS)).toList();
+    bulk = BULK.stream().map(line -> templates.draw(line, 1)).toList();
   }
 
   /** A single command with a short reply. */
@@ -128,86 +93,18 @@ final class Requests {
   }
 
   int anyKind() {
-    return random.nextInt(variants.size());
+    return random.nextInt(kinds.size());
   }
 
   /** Appends one request of a kind. Does not allocate. */
   void put(int kind, ByteBuffer into) {
-    put(variants.get(kind).get(random.nextInt(VARIANTS)), into);
+    kinds.get(kind).put(into);
   }
 
   /** Appends requests that add many elements. */
   void putBulk(ByteBuffer into) {
-    for (Request request : bulk) {
-      put(request, into);
-    }
-  }
-
-  private void put(Request request, ByteBuffer into) {
-    int start = into.position();
-    into.put(request.bytes);
-    for (int digit : request.digits) {
-      into.put(start + digit, (byte) ('0' + random.nextInt(10)));
-    }
-  }
-
-  private Request draw(String kind) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    for (String command : kind.split("; ", -1)) {
-      List<String> arguments = new ArrayList<>();
-      for (String word : command.split(" ", -1)) {
-        arguments.add(expand(word));
-      }
-      out.writeBytes(encode(arguments.toArray(String[]::new)));
-    }
-    byte[] bytes = out.toByteArray();
-    return new Request(
-        bytes, IntStream.range(0, bytes.length).filter(i -> bytes[i] == DIGIT).toArray());
-  }
-
-  private String expand(String word) {
-    return switch (word) {
-      case "%i" -> String.valueOf(random.nextLong() >> random.nextInt(Long.SIZE));
-      case "%f" -> String.valueOf(random.nextInt(100_000) / 100.0);
-      case "%t" -> text(1 + random.nextInt(random.nextInt(20) == 0 ? 150 : 60));
-      case "%v" -> random.nextInt(10) == 0 ? expand("%i") : text(anyLength(4, 11));
-      case "%L" -> text(2000 + anyLength(8, 15));
-      case "%D" -> text(4300);
-      case "%S" -> SCRIPT;
-      case "%H" -> sha1(SCRIPT);
-      default ->
-          word.replace("%k", PREFIXES.get(random.nextInt(PREFIXES.size())))
-              .replace("%d", String.valueOf(DIGIT));
-    };
-  }
-
-  /** Short lengths are the most likely. */
-  private int anyLength(int bitsMin, int bitsEnd) {
-    return random.nextInt(1 << random.nextInt(bitsMin, bitsEnd));
-  }
-
-  /** Some texts compress like JSON, and others not at all. */
-  private String text(int length) {
-    boolean isNoise = random.nextInt(4) == 0;
-    StringBuilder text = new StringBuilder();
-    while (text.length() < length) {
-      if (isNoise) {
-        text.append((char) random.nextInt(1, 256));
-      } else {
-        text.append("{\"id\":").append(random.nextInt(1 << 24)).append(",\"in_stock\":true},");
-      }
-    }
-    return text.substring(0, length);
-  }
-
-  private static String sha1(String script) {
-    try {
-      return HexFormat.of()
-          .formatHex(
-              MessageDigest.getInstance("SHA-1")
-                  .digest(script.getBytes(StandardCharsets.US_ASCII)));
-    } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("every JVM has SHA-1", e);
+    for (Templates.Request request : bulk) {
+      request.put(into);
     }
   }
 }

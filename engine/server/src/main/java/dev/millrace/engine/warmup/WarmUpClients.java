@@ -21,7 +21,7 @@ final class WarmUpClients implements AutoCloseable {
   private static final int PIPELINE_BYTES = 100 << 10;
 
   /** The last request of each pipeline. Its reply marks the end of the pipeline's replies. */
-  private static final byte[] LAST = Requests.encode("ECHO", "~~~~~~");
+  private static final byte[] LAST = Templates.encode("ECHO", "~~~~~~");
 
   private static final long LAST_REPLY =
       ByteBuffer.wrap("~~~~~~\r\n".getBytes(StandardCharsets.US_ASCII)).getLong();
@@ -53,13 +53,19 @@ final class WarmUpClients implements AutoCloseable {
       Socket socket = connector.connect();
       clients.add(new Client(socket, socket.getInputStream(), socket.getOutputStream()));
     }
-    run("SCRIPT", "LOAD", Requests.SCRIPT);
+  }
+
+  void loadScripts() throws IOException {
+    for (String script : LuaScripts.BY_NAME.values()) {
+      run("SCRIPT", "LOAD", script);
+    }
+    run("FUNCTION", "LOAD", LuaScripts.LIBRARY);
   }
 
   /** Fails unless a replica comes online. Its TLS certificate may be refused, for example. */
   void awaitReplica() throws IOException {
     Client client = clients.getFirst();
-    client.out.write(Requests.encode("WAIT", "1", String.valueOf(REPLICA_MILLIS_MAX)));
+    client.out.write(Templates.encode("WAIT", "1", String.valueOf(REPLICA_MILLIS_MAX)));
     if (receive(client) < 2 || buffer.get(1) != '1') {
       throw new IOException("the temporary replica could not connect");
     }
@@ -73,7 +79,7 @@ final class WarmUpClients implements AutoCloseable {
 
   /** Runs a command, and ignores its reply. */
   void run(String... command) throws IOException {
-    buffer.clear().put(Requests.encode(command)).put(LAST);
+    buffer.clear().put(Templates.encode(command)).put(LAST);
     flush(clients.getFirst());
     awaitLast(clients.getFirst());
   }

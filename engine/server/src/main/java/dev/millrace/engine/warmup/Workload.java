@@ -22,6 +22,7 @@ final class Workload {
   private static final int SHORT_PIPELINE_MAX = 24;
   private static final int LONG_PIPELINE_MAX = 400;
   private static final int ROUNDS_PER_LONG_PIPELINE = 16;
+  private static final int ROUNDS_PER_DIALOGUE = 2;
   private static final int EVENT_ROUNDS_MIN = 10;
 
   /** The distance between events grows by this part of the rounds that have run. */
@@ -68,9 +69,11 @@ final class Workload {
       return true;
     }
     try (Stage stage = new Stage(host);
-        WarmUpClients clients = new WarmUpClients(stage::connect, requests, random)) {
+        WarmUpClients clients = new WarmUpClients(stage::connect, requests, random);
+        Dialogues dialogues = new Dialogues(stage::connect, new Templates(random))) {
       stage.open(part);
       clients.connect();
+      clients.loadScripts();
       if (part == Stage.Part.REPLICATION) {
         clients.awaitReplica();
       }
@@ -80,6 +83,7 @@ final class Workload {
       for (; round < end && gate.pass(); round++) {
         if (round >= nextEventRound) {
           nextEventRound = round + EVENT_ROUNDS_MIN + round / EVENT_SPREAD_DIVISOR;
+          dialogues.runRare();
           causeEvent(part, stage, clients);
         }
         if (round < bulkEndRound) {
@@ -87,6 +91,9 @@ final class Workload {
         }
         for (int i = 0; i < singleRequests; i++) {
           clients.sendAlone();
+        }
+        if (round % ROUNDS_PER_DIALOGUE == 0 && !isEvicting()) {
+          dialogues.runNext();
         }
         clients.sendConcurrently();
         boolean isLong = random.nextInt(ROUNDS_PER_LONG_PIPELINE) == 0;
@@ -98,7 +105,6 @@ final class Workload {
 
   private void causeEvent(Stage.Part part, Stage stage, WarmUpClients clients) throws IOException {
     clients.reconnect();
-    clients.run("INFO");
     switch (events++ % EVENTS_PER_CYCLE) {
       case 0 -> {
         clients.run("FLUSHALL", "ASYNC");
@@ -116,6 +122,11 @@ final class Workload {
         clients.sendPipelines(LONG_PIPELINE_MAX);
       }
     }
+  }
+
+  /** A dialogue's keys would then disappear between its steps. */
+  private boolean isEvicting() {
+    return (events - 1) % EVENTS_PER_CYCLE >= EVICTION_EVENT;
   }
 
   private void limitMemory(WarmUpClients clients) throws IOException {

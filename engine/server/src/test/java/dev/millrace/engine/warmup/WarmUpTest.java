@@ -26,12 +26,16 @@ class WarmUpTest {
     try (LiveServer server = LiveServer.start();
         WarmUpClients clients =
             new WarmUpClients(
-                () -> new Socket(InetAddress.getLoopbackAddress(), server.port()),
+                () -> connect(server),
                 new Requests(random),
-                random)) {
+                random);
+        Dialogues dialogues = new Dialogues(() -> connect(server), new Templates(random))) {
       clients.connect();
+      clients.loadScripts();
+      dialogues.runRare();
       for (int round = 0; round < 200; round++) {
         clients.sendAlone();
+        dialogues.runNext();
         clients.sendConcurrently();
         clients.sendPipelines(100);
       }
@@ -39,6 +43,27 @@ class WarmUpTest {
       assertThat(server.infoNumber("stats", "total_commands_processed")).isGreaterThan(2000);
       assertThat(server.infoNumber("stats", "total_error_replies")).isZero();
     }
+  }
+
+  @Test
+  void aRefusedCommandShouldEndItsDialogueWithoutLeavingAClientWaiting() throws IOException {
+    try (LiveServer server = LiveServer.start("--maxmemory", "1");
+        Dialogues dialogues =
+            new Dialogues(() -> connect(server), new Templates(new SplittableRandom(1)))) {
+      for (int round = 0; round < 30; round++) {
+        dialogues.runNext();
+      }
+
+      assertThat(server.client().text("INFO", "errorstats")).contains("errorstat_OOM");
+      await().until(() -> server.infoNumber("clients", "blocked_clients") == 0);
+    }
+  }
+
+  private static Socket connect(LiveServer server) throws IOException {
+    Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port());
+    socket.setTcpNoDelay(true);
+    socket.setSoTimeout(30_000);
+    return socket;
   }
 
   @Test

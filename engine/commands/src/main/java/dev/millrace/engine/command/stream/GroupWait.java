@@ -5,6 +5,7 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.KeyAttempt;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.value.stream.StreamGroup;
+import dev.millrace.engine.value.stream.StreamHead;
 import dev.millrace.engine.value.stream.StreamId;
 import dev.millrace.engine.value.stream.StreamType;
 
@@ -60,29 +61,44 @@ final class GroupWait implements KeyAttempt {
   }
 
   private boolean hasEntries(Call call, int key) {
-    if (!call.repliesAsRedis70()) {
-      // Raise the same errors as a non-blocking call.
-      reader.requireGroup(call, options, key, ReadWait.stream(call, key));
+    if (call.repliesAsRedis70()) {
+      requireAsRedis70(call, key);
     }
+    // Raise the same errors as a non-blocking call.
+    long stream = ReadWait.stream(call, key);
+    long group = reader.requireGroup(call, options, key, stream);
+    group = reader.prepare(call, options, key, stream, group);
+    long claimDue = reader.claimDueMillis(call, options, stream, group);
+    if (claimDue > call.nowMillis() && !hasNewEntries(call, stream, group)) {
+      dueMillis = Math.min(dueMillis, claimDue);
+      return false;
+    }
+    return true;
+  }
+
+  private void requireAsRedis70(Call call, int key) {
     long entry =
         call.database().findQuietly(call.address(key), call.length(key), call.keyHash(key));
     if (entry == 0 || Entry.type(entry) != Entry.STREAM) {
       throw NO_STREAM;
     }
-    long stream = StreamType.of(entry);
-    long group = reader.findGroup(call, options, stream);
-    if (group == 0) {
+    if (reader.findGroup(call, options, StreamType.of(entry)) == 0) {
       throw NO_GROUP;
     }
-    group = reader.prepare(call, options, key, stream, group);
-    ReadWait.newest(call, type, stream, from);
-    long claimDue = reader.claimDueMillis(call, options, stream, group);
-    if (claimDue > call.nowMillis()
-        && from.compareTo(StreamGroup.lastMillis(group), StreamGroup.lastSequence(group)) <= 0) {
-      dueMillis = Math.min(dueMillis, claimDue);
+  }
+
+  private boolean hasNewEntries(Call call, long stream, long group) {
+    // Once a waiting client has taken a new entry, the others need not search for the newest.
+    StreamHead.last(stream, from);
+    if (!isAfterDelivered(group)) {
       return false;
     }
-    return true;
+    ReadWait.newest(call, type, stream, from);
+    return isAfterDelivered(group);
+  }
+
+  private boolean isAfterDelivered(long group) {
+    return from.compareTo(StreamGroup.lastMillis(group), StreamGroup.lastSequence(group)) > 0;
   }
 
   private void deliver(Call call, int key) {

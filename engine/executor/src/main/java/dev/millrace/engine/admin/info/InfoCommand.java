@@ -43,6 +43,6 @@ public final class InfoCommand implements CommandGroup {
         out.section(section);
       }
     }
-    call.reply().verbatim("txt", out.bytes());
+    out.writeTo(call.reply());
   }
 }

@@ -1,6 +1,7 @@
 package dev.millrace.engine.admin.info;
 
 import dev.millrace.engine.config.ByteText;
+import dev.millrace.engine.protocol.ReplyWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
@@ -10,13 +11,13 @@ import java.util.Locale;
  * <p>Owned by: executor thread.
  */
 public final class InfoWriter {
-  private final StringBuilder text = new StringBuilder();
+  private final TextBuffer text = new TextBuffer();
   private String library = "";
 
   /** Begins a reply to a client that has given its library this name. */
   void begin(String library) {
     this.library = library;
-    text.setLength(0);
+    text.clear();
   }
 
   /** A framework appends its own name, as in {@code Lettuce(spring-data-redis_v4.0.0)}. */
@@ -25,26 +26,35 @@ public final class InfoWriter {
   }
 
   void section(InfoSection section) {
-    if (!text.isEmpty()) {
-      text.append("\r\n");
+    if (text.length() > 0) {
+      endLine();
     }
-    text.append("# ").append(section.heading()).append("\r\n");
+    text.add("# ").add(section.heading());
+    endLine();
     section.write(this);
   }
 
   /** Writes an integer field. */
   public void field(String name, long value) {
-    text.append(name).append(':').append(value).append("\r\n");
+    text.add(name).add(':').add(value);
+    endLine();
   }
 
   /** Writes a string field, one byte per char. The value may have been chosen by a client. */
   public void field(String name, String value) {
-    text.append(name).append(':').append(ByteText.inOneLine(value)).append("\r\n");
+    text.add(name).add(':').add(ByteText.isPrintable(value) ? value : inOneLine(value));
+    endLine();
+  }
+
+  /** A char that is not a byte becomes a question mark, because its low byte may end a line. */
+  private static String inOneLine(String value) {
+    byte[] bytes = ByteText.inOneLine(value).getBytes(StandardCharsets.ISO_8859_1);
+    return new String(bytes, StandardCharsets.ISO_8859_1);
   }
 
   /** Makes text that a script has chosen safe as a part of a field's name, as Redis does. */
   static String namePart(String text) {
-    return ByteText.inOneLine(text).replace(':', '_').replace('#', '_');
+    return inOneLine(text).replace(':', '_').replace('#', '_');
   }
 
   /** Writes a boolean field as 1 or 0. */
@@ -54,48 +64,41 @@ public final class InfoWriter {
 
   /** Writes a number with two decimal places. */
   public void decimal(String name, double value) {
-    field(name, fixed(value, 2));
+    text.add(name).add(':').addFixed(value, 2);
+    endLine();
+  }
+
+  /** Writes microseconds as seconds. */
+  void seconds(String name, long micros) {
+    text.add(name).add(':').addFixed(micros / 1e6, 6);
+    endLine();
   }
 
   /** Writes a percentage with two decimal places. */
   public void percent(String name, long part, long whole) {
-    field(name, fixed(whole == 0 ? 0 : part * 100.0 / whole, 2) + "%");
+    text.add(name).add(':').addFixed(whole == 0 ? 0 : part * 100.0 / whole, 2).add('%');
+    endLine();
   }
 
   /** Writes a byte count and its {@code _human} companion field. */
   public void memory(String name, long bytes) {
     field(name, bytes);
-    text.append(name);
-    field("_human", human(bytes));
+    text.add(name).add("_human:").addHuman(bytes);
+    endLine();
+  }
+
+  private void endLine() {
+    text.add('\r').add('\n');
   }
 
   /** Formats a byte count in human-readable form, such as {@code 943.32K}. */
   public static String human(long bytes) {
-    String units = "KMGTP";
-    if (bytes < 1024) {
-      return bytes + "B";
-    }
-    double amount = bytes;
-    int unit = -1;
-    while (amount >= 1024 && unit < units.length() - 1) {
-      amount /= 1024;
-      unit++;
-    }
-    return fixed(amount, 2) + units.charAt(unit);
+    return new TextBuffer().addHuman(bytes).toString();
   }
 
-  /**
-   * Formats a number with 1 to 6 decimal places, avoiding the slow {@code String.format} except in
-   * rare cases.
-   */
+  /** Formats a number with 1 to 6 decimal places. */
   static String fixed(double value, int digits) {
-    long unit = Math.powExact(10L, digits);
-    long units = Math.round(value * unit);
-    boolean isNearTie = Math.abs(value * unit - (double) units) > 0.4999;
-    if (isNearTie || !(value >= 0 && units < 1L << 36)) {
-      return String.format(Locale.ROOT, "%." + digits + "f", value);
-    }
-    return units / unit + "." + Long.toString(unit + units % unit).substring(1);
+    return new TextBuffer().addFixed(value, digits).toString();
   }
 
   /** The lines so far. */
@@ -104,7 +107,7 @@ public final class InfoWriter {
     return text.toString();
   }
 
-  byte[] bytes() {
-    return text.toString().getBytes(StandardCharsets.ISO_8859_1);
+  void writeTo(ReplyWriter reply) {
+    reply.verbatim("txt", text.array(), text.length());
   }
 }

@@ -19,7 +19,7 @@ public record ServerInfo(Config config, ServerStatus server, LongSupplier clockM
    */
   private static final class ThisProcess {
     static final long ID = ProcessHandle.current().pid();
-    static final String EXECUTABLE = ProcessHandle.current().info().command().orElse("");
+    static final String EXECUTABLE = ByteText.of(ProcessHandle.current().info().command().orElse(""));
 
     /** Formatted like the output of uname. */
     static final String SYSTEM =
@@ -61,7 +61,7 @@ public record ServerInfo(Config config, ServerStatus server, LongSupplier clockM
     out.field("hz", config.server.hz.value());
     out.field("configured_hz", config.server.hz.value());
     out.field("lru_clock", now / 1000 & LRU_CLOCK_MAX);
-    out.field("executable", ByteText.of(ThisProcess.EXECUTABLE));
+    out.field("executable", ThisProcess.EXECUTABLE);
     out.field("config_file", file == null ? "" : ByteText.of(file.toString()));
     out.field("io_threads_active", config.network.ioThreads.value() > 1);
     out.field("warm_up_state", server.warmUpState());

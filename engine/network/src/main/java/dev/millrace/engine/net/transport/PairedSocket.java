@@ -30,7 +30,7 @@ final class PairedSocket extends Socket {
   private static final SystemCall POLL = SystemCall.returningInt("poll");
   private static final int AF_UNIX = 1;
   private static final int SOCK_STREAM = 1;
-  private static final int BUFFER_BYTES = 64 << 10;
+  private static final int BUFFER_BYTES_MAX = 64 << 10;
   private static final int NO_DESCRIPTOR = -1;
 
   private final PrivateNetwork network;
@@ -72,7 +72,7 @@ final class PairedSocket extends Socket {
 
       @Override
       public int read(byte[] into, int offset, int length) throws IOException {
-        int count = in.transfer(Math.min(length, BUFFER_BYTES), timeoutMillis);
+        int count = in.transfer(in.reserve(length), timeoutMillis);
         MemorySegment.copy(in.buffer, JAVA_BYTE, 0, into, offset, count);
         return count == 0 && length > 0 ? -1 : count;
       }
@@ -90,7 +90,7 @@ final class PairedSocket extends Socket {
       @Override
       public void write(byte[] bytes, int offset, int length) throws IOException {
         for (int sent = 0; sent < length; ) {
-          int count = Math.min(length - sent, BUFFER_BYTES);
+          int count = out.reserve(length - sent);
           MemorySegment.copy(bytes, offset + sent, out.buffer, JAVA_BYTE, 0, count);
           sent += out.transfer(count, 0);
         }
@@ -172,7 +172,7 @@ final class PairedSocket extends Socket {
 
   /** Receives into, or sends from, a buffer of its own. */
   private final class Direction {
-    final MemorySegment buffer = Arena.ofAuto().allocate(BUFFER_BYTES);
+    MemorySegment buffer = MemorySegment.NULL;
     private final MemorySegment errno = SystemCall.newCallState();
     // struct pollfd { int fd; short events; short revents; }
     private final MemorySegment poll = Arena.ofAuto().allocate(JAVA_INT, 2);
@@ -182,6 +182,18 @@ final class PairedSocket extends Socket {
     Direction(SystemCall function, int event) {
       this.function = function;
       poll.setAtIndex(JAVA_INT, 1, event);
+    }
+
+    /**
+     * Makes room for up to so many bytes, and returns their number. The buffer starts small,
+     * because it outlives a short connection until the next full collection.
+     */
+    int reserve(int wanted) {
+      int bytes = Math.min(wanted, BUFFER_BYTES_MAX);
+      if (bytes > buffer.byteSize()) {
+        buffer = Arena.ofAuto().allocate(Math.clamp(2 * buffer.byteSize(), bytes, BUFFER_BYTES_MAX));
+      }
+      return bytes;
     }
 
     /** Returns the number of bytes transferred. A timeout of 0 means none. */
