@@ -69,4 +69,16 @@ class ServerFlagsTest {
       assertThat(owner).hasDeclaredMethods(method.group(2));
     }
   }
+
+  @Test
+  void everyPackageInACompileCommandShouldExist() throws Exception {
+    List<String> directories =
+        Pattern.compile("CompileCommand=\\w+,(\\S+)\\.\\*::")
+            .matcher(Files.readString(Path.of("../config/server.flags")))
+            .results()
+            .map(match -> match.group(1).replace('.', '/'))
+            .toList();
+
+    assertThat(directories).isNotEmpty().allMatch(name -> ClassLoader.getSystemResource(name) != null);
+  }
 }

@@ -80,10 +80,10 @@ public final class AofLifeCycle implements AofDurability, ReplyOrder.Aof {
   private String changeFailure = "";
 
   private Runnable beforeRestart = () -> {};
-  private boolean isAnyAofAwaited;
 
   // Read by the journal's thread too.
   private volatile Purpose purpose = Purpose.NONE;
+  private volatile boolean isAnyAofAwaited;
 
   /**
    * Starts without an AOF.
@@ -188,7 +188,7 @@ public final class AofLifeCycle implements AofDurability, ReplyOrder.Aof {
     return takesWrites() || (isAnyAofAwaited && state.hasJournal());
   }
 
-  /** Makes replies wait for an AOF for replicas too, so that the warm-up runs that code. */
+  /** Makes replies and senders wait even for an AOF in memory, so that the warm-up runs that code. */
   public void awaitAnyAof() {
     isAnyAofAwaited = true;
   }
@@ -261,7 +261,7 @@ public final class AofLifeCycle implements AofDurability, ReplyOrder.Aof {
    */
   public long sendableOffset() {
     SegmentedLog log = aof.log();
-    return isNeededByClients() && log != null && aof.isWriting()
+    return (isNeededByClients() || isAnyAofAwaited) && log != null && aof.isWriting()
         ? log.writtenOffset()
         : Long.MAX_VALUE;
   }

@@ -42,7 +42,7 @@ final class Dialogues implements AutoCloseable {
       a<
       b<
       d<
-      d: BLPOP mail 5
+      d: LTRIM mail 0 99; BLPOP mail 5
       a: LREM running 1 job; PERSIST h%d%d%d; TYPE h%d%d%d; HSETNX tasks task%d%d %t
 
       c: DEL log; XGROUP CREATE log workers $ MKSTREAM
@@ -107,14 +107,14 @@ final class Dialogues implements AutoCloseable {
       a: SCAN 0 MATCH user:* COUNT 20; SCAN 1%d%d; HSCAN hash 0; SSCAN set %d%d; ZSCAN board %d%d
       b: ZRANGEBYSCORE board -inf (1%d LIMIT 0 5; ZREVRANGE board 0 4; ZRANK board player:%d
 
-      f: INFO; INFO; INFO replication; INFO; INFO; INFO memory; INFO
+      f: INFO; INFO replication
       f: CLIENT LIST; DBSIZE; SLOWLOG LEN; ACL LOG; TIME; PING
       """;
 
-  /** These are costly, or leave a client blocked until its timeout. */
+  /** These have large replies, or leave a client blocked until its timeout. */
   private static final String RARE =
       """
-      f: INFO everything; CONFIG GET max*; SLOWLOG GET 2; COMMAND; CLIENT INFO; ROLE
+      f: XRANGE events - + COUNT 50; CONFIG GET maxmemory; SLOWLOG GET 2; CLIENT INFO; ROLE
       g.
       g> BLPOP nothing 0.01
       e> BLPOP nothing 5

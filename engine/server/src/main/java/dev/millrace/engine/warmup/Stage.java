@@ -117,9 +117,7 @@ final class Stage implements AutoCloseable {
                 "--aof-segment-size", "1mb",
                 "--repl-diskless-sync-delay", "0",
                 "--repl-backlog-size", "256kb",
-                // Polling takes the same branches however briefly it lasts.
-                "--io-poll-time",
-                    String.valueOf(Math.min(5, host.config().network.ioPollTime.value())),
+                "--io-poll-time", "0",
                 "--io-threads", "1",
                 "--io-transport", host.transport()));
     for (String name : COPIED) {

@@ -97,7 +97,17 @@ final class WarmUpClients implements AutoCloseable {
 
   /** Sends a GET or SET by itself, as a client without a pipeline does. */
   void sendAlone() throws IOException {
-    Client client = clients.get(random.nextInt(CLIENTS));
+    sendAlone(clients.get(random.nextInt(CLIENTS)));
+  }
+
+  /** Sends so many of those on one connection. */
+  void sendInSuccession(int count) throws IOException {
+    for (int i = 0; i < count; i++) {
+      sendAlone(clients.getFirst());
+    }
+  }
+
+  private void sendAlone(Client client) throws IOException {
     requests.put(requests.simpleKind(), buffer.clear());
     flush(client);
     // The reply is so short that it arrives in one piece.

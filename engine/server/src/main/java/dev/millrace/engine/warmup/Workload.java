@@ -34,6 +34,9 @@ final class Workload {
   private static final int EVICTION_EVENT = 12;
   private static final String MAXMEMORY = "4mb";
 
+  /** An event loop needs about half of these to notice a quick client. */
+  private static final int POLLED_REQUESTS = 700;
+
   /** Decides whether the next round runs on this stage, and may delay it. */
   interface Gate {
     boolean pass() throws InterruptedException;
@@ -94,8 +97,9 @@ final class Workload {
         }
         if (round % ROUNDS_PER_DIALOGUE == 0 && !isEvicting()) {
           dialogues.runNext();
+        } else {
+          clients.sendConcurrently();
         }
-        clients.sendConcurrently();
         boolean isLong = random.nextInt(ROUNDS_PER_LONG_PIPELINE) == 0;
         clients.sendPipelines(isLong ? LONG_PIPELINE_MAX : SHORT_PIPELINE_MAX);
       }
@@ -110,6 +114,7 @@ final class Workload {
         clients.run("FLUSHALL", "ASYNC");
         setMemory(clients, real("maxmemory"), real("maxmemory-policy"));
         bulkEndRound = round + BULK_ROUNDS;
+        causePolling(clients);
       }
       case EVICTION_EVENT -> limitMemory(clients);
       case EVENTS_PER_CYCLE - 2 -> clients.run("CLIENT", "KILL", "TYPE", "replica");
@@ -122,6 +127,13 @@ final class Workload {
         clients.sendPipelines(LONG_PIPELINE_MAX);
       }
     }
+  }
+
+  /** Polling is otherwise off, because it would use up the rehearsal's CPU time. */
+  private void causePolling(WarmUpClients clients) throws IOException {
+    clients.run("CONFIG", "SET", "io-poll-time", real("io-poll-time"));
+    clients.sendInSuccession(POLLED_REQUESTS);
+    clients.run("CONFIG", "SET", "io-poll-time", "0");
   }
 
   /** A dialogue's keys would then disappear between its steps. */

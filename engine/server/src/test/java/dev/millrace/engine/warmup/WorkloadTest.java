@@ -90,7 +90,8 @@ class WorkloadTest {
         .containsPattern("expired_keys:[1-9]")
         .containsPattern("total_forks:([2-9]|\\d\\d)")
         .containsPattern("state=online,offset=[1-9]")
-        .contains("total_error_replies:0\r", "cmdstat_evalsha:", "cmdstat_exec:");
+        .contains("total_error_replies:0\r", "cmdstat_evalsha:", "cmdstat_exec:")
+        .contains("cmdstat_fcall:", "cmdstat_xreadgroup:", "cmdstat_hello:", "cmdstat_scan:");
     assertThat(info.contains("tls_engine:none")).isNotEqualTo(isEncrypted);
   }
 
