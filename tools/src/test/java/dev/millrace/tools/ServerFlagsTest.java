@@ -79,6 +79,8 @@ class ServerFlagsTest {
             .map(match -> match.group(1).replace('.', '/'))
             .toList();
 
-    assertThat(directories).isNotEmpty().allMatch(name -> ClassLoader.getSystemResource(name) != null);
+    assertThat(directories)
+        .isNotEmpty()
+        .allMatch(name -> ClassLoader.getSystemResource(name) != null);
   }
 }

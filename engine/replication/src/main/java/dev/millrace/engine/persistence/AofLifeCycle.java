@@ -188,7 +188,9 @@ public final class AofLifeCycle implements AofDurability, ReplyOrder.Aof {
     return takesWrites() || (isAnyAofAwaited && state.hasJournal());
   }
 
-  /** Makes replies and senders wait even for an AOF in memory, so that the warm-up runs that code. */
+  /**
+   * Makes replies and senders wait even for an AOF in memory, so that the warm-up runs that code.
+   */
   public void awaitAnyAof() {
     isAnyAofAwaited = true;
   }

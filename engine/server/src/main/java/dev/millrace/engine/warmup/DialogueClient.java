@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.Socket;
-import java.nio.ByteBuffer;
 
 /**
  * A connection that finds the end of each reply, in RESP2 or RESP3, and keeps nothing of it.
@@ -26,9 +25,8 @@ final class DialogueClient implements AutoCloseable {
     this.out = socket.getOutputStream();
   }
 
-  /** Sends the bytes before the buffer's position. */
-  void send(ByteBuffer requests) throws IOException {
-    out.write(requests.array(), 0, requests.position());
+  void send(byte[] requests, int length) throws IOException {
+    out.write(requests, 0, length);
   }
 
   /** Reads so many replies or messages. Returns false if there was an error among them. */
@@ -48,7 +46,9 @@ final class DialogueClient implements AutoCloseable {
     return !hasError;
   }
 
-  /** Returns the length in a header, or -1 for a null. For other lines the result has no meaning. */
+  /**
+   * Returns the length in a header, or -1 for a null. For other lines the result has no meaning.
+   */
   private long restOfLine() throws IOException {
     long length = 0;
     for (int next = next(); next != '\r'; next = next()) {

@@ -187,7 +187,7 @@ final class Dialogues implements AutoCloseable {
       return client.skipReplies(1);
     }
     step.requests.put(buffer.clear());
-    client.send(buffer);
+    client.send(buffer.array(), buffer.position());
     return step.action == '>' || client.skipReplies(step.requests.commands());
   }
 

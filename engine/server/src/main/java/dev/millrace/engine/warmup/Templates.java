@@ -132,7 +132,8 @@ final class Templates {
         """
         {"time":17%d%d%d%d%d%d%d%d%d%d%d,"share":0.%d%d,"id":$i,"name":"$n",
          "retry":{"attempts":%d,"delay":1%d%d%d,"jitter":false,"last":null,"log":{}},
-         "tags":["a/b","caf\\u00e9 \\"%d\\"\\n",-1%d,true]}"""
+         "tags":["a/b","caf\\u00e9 \\"%d\\"\\n",-1%d,true]}\
+        """
             .replace("$i", expand("%i"))
             .replace("$n", "n".repeat(anyLength(3, 10))));
   }

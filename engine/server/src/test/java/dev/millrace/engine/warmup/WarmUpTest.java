@@ -25,10 +25,7 @@ class WarmUpTest {
     SplittableRandom random = new SplittableRandom(1);
     try (LiveServer server = LiveServer.start();
         WarmUpClients clients =
-            new WarmUpClients(
-                () -> connect(server),
-                new Requests(random),
-                random);
+            new WarmUpClients(() -> connect(server), new Requests(random), random);
         Dialogues dialogues = new Dialogues(() -> connect(server), new Templates(random))) {
       clients.connect();
       clients.loadScripts();

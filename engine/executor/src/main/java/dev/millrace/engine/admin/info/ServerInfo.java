@@ -19,7 +19,8 @@ public record ServerInfo(Config config, ServerStatus server, LongSupplier clockM
    */
   private static final class ThisProcess {
     static final long ID = ProcessHandle.current().pid();
-    static final String EXECUTABLE = ByteText.of(ProcessHandle.current().info().command().orElse(""));
+    static final String EXECUTABLE =
+        ByteText.of(ProcessHandle.current().info().command().orElse(""));
 
     /** Formatted like the output of uname. */
     static final String SYSTEM =

@@ -191,7 +191,8 @@ final class PairedSocket extends Socket {
     int reserve(int wanted) {
       int bytes = Math.min(wanted, BUFFER_BYTES_MAX);
       if (bytes > buffer.byteSize()) {
-        buffer = Arena.ofAuto().allocate(Math.clamp(2 * buffer.byteSize(), bytes, BUFFER_BYTES_MAX));
+        buffer =
+            Arena.ofAuto().allocate(Math.clamp(2 * buffer.byteSize(), bytes, BUFFER_BYTES_MAX));
       }
       return bytes;
     }
