@@ -114,7 +114,7 @@ final class Dialogues implements AutoCloseable {
   /** These have large replies, or leave a client blocked until its timeout. */
   private static final String RARE =
       """
-      f: XRANGE events - + COUNT 50; CONFIG GET maxmemory; SLOWLOG GET 2; CLIENT INFO; ROLE
+      f: XRANGE events - + COUNT 100; CONFIG GET maxmemory; SLOWLOG GET 2; CLIENT INFO; ROLE
       g.
       g> BLPOP nothing 0.01
       e> BLPOP nothing 5
