@@ -107,7 +107,7 @@ final class Dialogues implements AutoCloseable {
       a: SCAN 0 MATCH user:* COUNT 20; SCAN 1%d%d; HSCAN hash 0; SSCAN set %d%d; ZSCAN board %d%d
       b: ZRANGEBYSCORE board -inf (1%d LIMIT 0 5; ZREVRANGE board 0 4; ZRANK board player:%d
 
-      f: INFO; INFO replication
+      f: INFO; INFO; INFO; INFO replication; INFO; INFO; INFO
       f: CLIENT LIST; DBSIZE; SLOWLOG LEN; ACL LOG; TIME; PING
       """;
 

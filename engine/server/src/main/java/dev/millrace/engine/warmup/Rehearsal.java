@@ -16,7 +16,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class Rehearsal {
   /** Enough for the shared code to reach the thresholds in config/server.flags. */
-  private static final int ROUNDS = 7500;
+  private static final int ROUNDS = 6500;
 
   private static final Duration WAIT = Duration.ofSeconds(1);
   private static final long ROOM_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -45,11 +45,9 @@ final class TextBuffer {
 
   TextBuffer add(long value) {
     if (value < 0) {
-      add('-');
-      // Long.MIN_VALUE has no positive counterpart.
-      return (value <= -10 ? add(-(value / 10)) : this).addDigits(-(value % 10), 1);
+      return add(Long.toString(value));
     }
-    return addDigits(value, Decimal.length(value));
+    return value < 10 ? add((char) ('0' + value)) : addDigits(value, Decimal.length(value));
   }
 
   /** Adds a number with 1 to 6 decimal places. Only rare cases need the slow {@code format}. */
