@@ -12,7 +12,7 @@ import java.util.Optional;
 /** The CPU quota, memory and file descriptors that the real server can spare. Reads procfs. */
 record Room(Config config, CpuQuota quota) {
   /** The JIT compiler's code and scratch memory, as measured. */
-  private static final long COMPILER_BYTES = 48L << 20;
+  private static final long COMPILER_BYTES = 64L << 20;
 
   /** Covers the files of the temporary AOF, which do not count as resident. */
   private static final long RESERVE_BYTES = 16L << 20;

@@ -16,6 +16,6 @@ class RoomTest {
 
     assertThatThrownBy(() -> new Room(config, new CpuQuota(root)).require(Stage.Part.REPLICATION))
         .hasMessage(
-            "it needs 152 MB, and with this maxmemory the process should stay within 195 MB");
+            "it needs 168 MB, and with this maxmemory the process should stay within 195 MB");
   }
 }
