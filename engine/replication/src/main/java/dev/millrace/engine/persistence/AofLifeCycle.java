@@ -83,6 +83,7 @@ public final class AofLifeCycle implements AofDurability, ReplyOrder.Aof {
 
   // Read by the journal's thread too.
   private volatile Purpose purpose = Purpose.NONE;
+  private volatile boolean isAnyAofAwaited;
 
   /**
    * Starts without an AOF.
@@ -183,7 +184,19 @@ public final class AofLifeCycle implements AofDurability, ReplyOrder.Aof {
   }
 
   @Override
-  public boolean takesWrites() {
+  public boolean isAwaited() {
+    return takesWrites() || (isAnyAofAwaited && state.hasJournal());
+  }
+
+  /**
+   * Makes replies and senders wait even for an AOF in memory, so that the warm-up runs that code.
+   */
+  public void awaitAnyAof() {
+    isAnyAofAwaited = true;
+  }
+
+  /** Whether clients' writes belong in an AOF that a restart loads, now or after its base. */
+  boolean takesWrites() {
     // Also before the first base, which another thread completes at any moment.
     return isNeededByClients() && state != LogState.STARTING;
   }
@@ -250,7 +263,7 @@ public final class AofLifeCycle implements AofDurability, ReplyOrder.Aof {
    */
   public long sendableOffset() {
     SegmentedLog log = aof.log();
-    return isNeededByClients() && log != null && aof.isWriting()
+    return (isNeededByClients() || isAnyAofAwaited) && log != null && aof.isWriting()
         ? log.writtenOffset()
         : Long.MAX_VALUE;
   }

@@ -22,6 +22,7 @@ final class Workload {
   private static final int SHORT_PIPELINE_MAX = 24;
   private static final int LONG_PIPELINE_MAX = 400;
   private static final int ROUNDS_PER_LONG_PIPELINE = 16;
+  private static final int ROUNDS_PER_DIALOGUE = 2;
   private static final int EVENT_ROUNDS_MIN = 10;
 
   /** The distance between events grows by this part of the rounds that have run. */
@@ -32,6 +33,9 @@ final class Workload {
   private static final int BULK_ROUNDS = 100;
   private static final int EVICTION_EVENT = 12;
   private static final String MAXMEMORY = "4mb";
+
+  /** An event loop needs about half of these to notice a quick client. */
+  private static final int POLLED_REQUESTS = 700;
 
   /** Decides whether the next round runs on this stage, and may delay it. */
   interface Gate {
@@ -68,9 +72,11 @@ final class Workload {
       return true;
     }
     try (Stage stage = new Stage(host);
-        WarmUpClients clients = new WarmUpClients(stage::connect, requests, random)) {
+        WarmUpClients clients = new WarmUpClients(stage::connect, requests, random);
+        Dialogues dialogues = new Dialogues(stage::connect, new Templates(random))) {
       stage.open(part);
       clients.connect();
+      clients.loadScripts();
       if (part == Stage.Part.REPLICATION) {
         clients.awaitReplica();
       }
@@ -80,6 +86,7 @@ final class Workload {
       for (; round < end && gate.pass(); round++) {
         if (round >= nextEventRound) {
           nextEventRound = round + EVENT_ROUNDS_MIN + round / EVENT_SPREAD_DIVISOR;
+          dialogues.runRare();
           causeEvent(part, stage, clients);
         }
         if (round < bulkEndRound) {
@@ -88,7 +95,11 @@ final class Workload {
         for (int i = 0; i < singleRequests; i++) {
           clients.sendAlone();
         }
-        clients.sendConcurrently();
+        if (round % ROUNDS_PER_DIALOGUE == 0 && !isEvicting()) {
+          dialogues.runNext();
+        } else {
+          clients.sendConcurrently();
+        }
         boolean isLong = random.nextInt(ROUNDS_PER_LONG_PIPELINE) == 0;
         clients.sendPipelines(isLong ? LONG_PIPELINE_MAX : SHORT_PIPELINE_MAX);
       }
@@ -98,12 +109,12 @@ final class Workload {
 
   private void causeEvent(Stage.Part part, Stage stage, WarmUpClients clients) throws IOException {
     clients.reconnect();
-    clients.run("INFO");
     switch (events++ % EVENTS_PER_CYCLE) {
       case 0 -> {
         clients.run("FLUSHALL", "ASYNC");
         setMemory(clients, real("maxmemory"), real("maxmemory-policy"));
         bulkEndRound = round + BULK_ROUNDS;
+        causePolling(clients);
       }
       case EVICTION_EVENT -> limitMemory(clients);
       case EVENTS_PER_CYCLE - 2 -> clients.run("CLIENT", "KILL", "TYPE", "replica");
@@ -116,6 +127,18 @@ final class Workload {
         clients.sendPipelines(LONG_PIPELINE_MAX);
       }
     }
+  }
+
+  /** Polling is otherwise off, because it would use up the rehearsal's CPU time. */
+  private void causePolling(WarmUpClients clients) throws IOException {
+    clients.run("CONFIG", "SET", "io-poll-time", real("io-poll-time"));
+    clients.sendInSuccession(POLLED_REQUESTS);
+    clients.run("CONFIG", "SET", "io-poll-time", "0");
+  }
+
+  /** A dialogue's keys would then disappear between its steps. */
+  private boolean isEvicting() {
+    return (events - 1) % EVENTS_PER_CYCLE >= EVICTION_EVENT;
   }
 
   private void limitMemory(WarmUpClients clients) throws IOException {
