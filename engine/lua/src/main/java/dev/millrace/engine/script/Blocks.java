@@ -45,10 +45,10 @@ final class Blocks {
    * Works like {@code realloc}: allocates a new block if the address is 0, and returns 0 on
    * failure.
    */
-  long resize(long block, long oldBytes, long bytes) throws Throwable {
+  long resize(long block, long oldBytes, long bytes) {
     long size = sizeClass(bytes);
     if (size >= SIZES) {
-      return (long) REALLOC.invokeExact(block, bytes);
+      return realloc(block, bytes);
     }
     // With realloc, growing tables would drain the free lists of small sizes and flood the others.
     long moved = take(size);
@@ -60,10 +60,10 @@ final class Blocks {
     return moved == 0 && bytes <= oldBytes ? block : moved;
   }
 
-  private long take(long size) throws Throwable {
+  private long take(long size) {
     long spare = freeLists[(int) size];
     if (spare == 0) {
-      return (long) REALLOC.invokeExact(0L, capacity(size));
+      return realloc(0, capacity(size));
     }
     freeLists[(int) size] = Native.getLong(spare);
     spareBytes -= capacity(size);
@@ -71,10 +71,10 @@ final class Blocks {
   }
 
   /** Frees a block, given the size last passed to {@link #resize}. */
-  void free(long block, long bytes) throws Throwable {
+  void free(long block, long bytes) {
     long size = sizeClass(bytes);
     if (size >= SIZES) {
-      FREE.invokeExact(block);
+      freeInLibc(block);
       return;
     }
     if (spareBytes >= SPARE_BYTES_MAX) {
@@ -88,12 +88,24 @@ final class Blocks {
 
   /** Returns all blocks on the free lists to libc. */
   void release() {
-    try {
-      for (int size = 0; size < SIZES; size++) {
-        while (freeLists[size] != 0) {
-          FREE.invokeExact(take(size));
-        }
+    for (int size = 0; size < SIZES; size++) {
+      while (freeLists[size] != 0) {
+        freeInLibc(take(size));
       }
+    }
+  }
+
+  private static long realloc(long block, long bytes) {
+    try {
+      return (long) REALLOC.invokeExact(block, bytes);
+    } catch (Throwable impossible) {
+      throw new IllegalStateException(impossible);
+    }
+  }
+
+  private static void freeInLibc(long block) {
+    try {
+      FREE.invokeExact(block);
     } catch (Throwable impossible) {
       throw new IllegalStateException(impossible);
     }

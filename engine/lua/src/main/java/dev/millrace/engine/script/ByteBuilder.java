@@ -34,7 +34,8 @@ final class ByteBuilder {
   }
 
   void free() {
-    address = memory.allocate(0, address, capacity, 0);
+    memory.free(address, capacity);
+    address = 0;
     capacity = 0;
   }
 
@@ -84,7 +85,7 @@ final class ByteBuilder {
 
   private void grow(long wanted) {
     memory.requireRoom(wanted - capacity);
-    long moved = memory.allocate(0, address, capacity, wanted);
+    long moved = memory.resize(address, capacity, wanted);
     if (moved == 0) {
       throw LuaError.NO_MEMORY;
     }

@@ -3,7 +3,7 @@ package dev.millrace.engine.script;
 /**
  * A global variable that holds a new array for each script, as {@code KEYS} does.
  *
- * <p>Creating and collecting a table takes four calls from C into Java, so short arrays are reused.
+ * <p>Short arrays are reused, so that a short script leaves no tables for the collector.
  * A script cannot notice that: the {@link Sandbox} gives it no place to keep a reference, and a
  * table whose shape it has changed is dropped.
  *
@@ -21,7 +21,6 @@ public final class GlobalArray {
   /** By length, the table that the registry keeps; 0 for none. */
   private final long[] tables = new long[LENGTHS];
 
-  private long noHashPart;
   private int currentLength = LENGTHS;
 
   GlobalArray(Sandbox sandbox, long lua, LuaText name, int firstReference) {
@@ -51,7 +50,6 @@ public final class GlobalArray {
     LuaApi.createTable(lua, length, 0);
     if (length < LENGTHS) {
       tables[length] = LuaApi.toPointer(lua, -1);
-      noHashPart = LuaLayout.hashPart(tables[length]);
       LuaApi.pushValue(lua, -1);
       LuaApi.rawSetAt(lua, LuaApi.REGISTRY, firstReference + length);
     }
@@ -64,7 +62,7 @@ public final class GlobalArray {
       return;
     }
     if (LuaLayout.arraySize(table) == currentLength
-        && LuaLayout.hashPart(table) == noHashPart
+        && !LuaHeap.of(lua).hasHashPart(table)
         && !LuaLayout.hasMetatable(table)) {
       LuaLayout.clearArray(table);
     } else {

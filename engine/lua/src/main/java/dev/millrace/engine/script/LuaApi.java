@@ -9,7 +9,7 @@ import java.lang.invoke.MethodHandle;
 
 /**
  * One-to-one bindings of the Lua C API functions that Millrace uses; pointers are raw addresses.
- * See chapter 3 of the Lua 5.1 reference manual. The simplest use {@link LuaLayout} instead of C.
+ * See chapter 3 of the Lua 5.1 reference manual. The most frequent use {@link LuaLayout} or {@link LuaHeap} instead of C.
  *
  * <p>Some functions raise Lua errors when misused (a nil key, unreserved stack space). Such an
  * error would longjmp across Java frames and crash the process, so callers must validate first.
@@ -293,6 +293,12 @@ public final class LuaApi {
   }
 
   public static void pushLString(long state, long address, long bytes) {
+    if (!LuaHeap.of(state).pushString(state, address, bytes)) {
+      pushLStringInC(state, address, bytes);
+    }
+  }
+
+  static void pushLStringInC(long state, long address, long bytes) {
     try {
       PUSH_LSTRING.invokeExact(state, address, bytes);
     } catch (Throwable impossible) {
@@ -341,6 +347,12 @@ public final class LuaApi {
   }
 
   public static void rawSetAt(long state, int index, int n) {
+    if (!LuaHeap.of(state).setElement(state, index, n)) {
+      rawSetAtInC(state, index, n);
+    }
+  }
+
+  static void rawSetAtInC(long state, int index, int n) {
     try {
       RAW_SET_AT.invokeExact(state, index, n);
     } catch (Throwable impossible) {
@@ -349,11 +361,22 @@ public final class LuaApi {
   }
 
   public static void createTable(long state, int arraySize, int hashSize) {
+    if (!LuaHeap.of(state).pushTable(state, arraySize, hashSize)) {
+      createTableInC(state, arraySize, hashSize);
+    }
+  }
+
+  static void createTableInC(long state, int arraySize, int hashSize) {
     try {
       CREATE_TABLE.invokeExact(state, arraySize, hashSize);
     } catch (Throwable impossible) {
       throw failed(impossible);
     }
+  }
+
+  /** False if the table at an index is certain to have only the keys of an array. */
+  public static boolean hasHashPart(long state, int index) {
+    return LuaHeap.of(state).hasHashPart(LuaLayout.object(state, index));
   }
 
   public static boolean getMetatable(long state, int index) {

@@ -1,41 +1,37 @@
 package dev.millrace.engine.script;
 
+import static dev.millrace.engine.script.Structs.CALL_LIMIT;
+import static dev.millrace.engine.script.Structs.STATE_BASE;
+import static dev.millrace.engine.script.Structs.STATE_CALL;
+import static dev.millrace.engine.script.Structs.STATE_GLOBAL;
+import static dev.millrace.engine.script.Structs.STATE_TOP;
+import static dev.millrace.engine.script.Structs.STRING_BYTES;
+import static dev.millrace.engine.script.Structs.STRING_LENGTH;
+import static dev.millrace.engine.script.Structs.TABLE_ARRAY;
+import static dev.millrace.engine.script.Structs.TABLE_ARRAY_SIZE;
+import static dev.millrace.engine.script.Structs.TABLE_HASH_PART;
+import static dev.millrace.engine.script.Structs.TABLE_METATABLE;
+import static dev.millrace.engine.script.Structs.VALUE_BYTES;
+import static dev.millrace.engine.script.Structs.VALUE_SHIFT;
+import static dev.millrace.engine.script.Structs.VALUE_TYPE;
+
 /**
- * Reads and writes Lua 5.1's structs directly, for operations that take only a few loads and
+ * Reads and writes Lua's {@link Structs} directly, for operations that take only a few loads and
  * stores. A call into C costs several times as much, and so does compiling it. Nothing here
- * allocates or stores a reference, so Lua's garbage collector need not know.
- *
- * <pre>
- * byte offsets with 64-bit pointers
- * lua_State   16 top   24 base   40 current CallInfo
- * CallInfo    16 limit of its stack
- * TValue       0 value  8 type; 16 bytes in all
- * TString     16 length   24 bytes
- * Table       16 metatable   24 array   32 hash part   56 int size of the array
- * </pre>
+ * allocates or informs Lua's garbage collector; {@link LuaHeap} does that.
  *
  * <p>Owned by: the thread that runs the Lua state.
  */
 final class LuaLayout {
-  static final int VALUE_BYTES = 16;
-
-  private static final int VALUE_SHIFT = 4;
-  private static final int VALUE_TYPE = 8;
-  private static final int STATE_TOP = 16;
-  private static final int STATE_BASE = 24;
-  private static final int STATE_CALL = 40;
-  private static final int CALL_LIMIT = 16;
-  private static final int STRING_LENGTH = 16;
-  private static final int STRING_BYTES = 24;
-  private static final int TABLE_METATABLE = 16;
-  private static final int TABLE_ARRAY = 24;
-  private static final int TABLE_HASH_PART = 32;
-  private static final int TABLE_ARRAY_SIZE = 56;
-
   /** {@code LUAI_MAXCSTACK}. */
   private static final int STACK_VALUES_MAX = 8000;
 
   private LuaLayout() {}
+
+  /** The struct that all coroutines of a state share. */
+  static long global(long state) {
+    return Native.getLong(state + STATE_GLOBAL);
+  }
 
   static int top(long state) {
     return (int)
@@ -57,12 +53,20 @@ final class LuaLayout {
         && values <= limit - Native.getLong(state + STATE_TOP) >> VALUE_SHIFT;
   }
 
-  /** Pushes a nil, a boolean or a number. */
+  /** Pushes a nil, a boolean, a number, or the address of an object. */
   static void push(long state, int type, long bits) {
     long top = Native.getLong(state + STATE_TOP);
     Native.putLong(top, bits);
     Native.putInt(top + VALUE_TYPE, type);
     Native.putLong(state + STATE_TOP, top + VALUE_BYTES);
+  }
+
+  /** Moves the top value to an address. */
+  static void popTo(long state, long address) {
+    long top = Native.getLong(state + STATE_TOP) - VALUE_BYTES;
+    Native.putLong(address, Native.getLong(top));
+    Native.putInt(address + VALUE_TYPE, Native.getInt(top + VALUE_TYPE));
+    Native.putLong(state + STATE_TOP, top);
   }
 
   /** The type at an index of the stack, which must not be a pseudo-index. */
@@ -78,14 +82,19 @@ final class LuaLayout {
     return Double.longBitsToDouble(Native.getLong(value(state, index)));
   }
 
+  /** The address of the string or table at an index. */
+  static long object(long state, int index) {
+    return Native.getLong(value(state, index));
+  }
+
   /** The address of the bytes at an index whose type is string. */
   static long stringBytes(long state, int index) {
-    return Native.getLong(value(state, index)) + STRING_BYTES;
+    return object(state, index) + STRING_BYTES;
   }
 
   /** The length at an index whose type is string. */
   static long stringLength(long state, int index) {
-    return Native.getLong(Native.getLong(value(state, index)) + STRING_LENGTH);
+    return Native.getLong(object(state, index) + STRING_LENGTH);
   }
 
   private static long value(long state, int index) {
@@ -104,6 +113,11 @@ final class LuaLayout {
     return Native.getInt(table + TABLE_ARRAY_SIZE);
   }
 
+  /** The address of a value in a table's array part, whose first position is 1. */
+  static long element(long table, int position) {
+    return Native.getLong(table + TABLE_ARRAY) + (position - 1L << VALUE_SHIFT);
+  }
+
   static boolean hasMetatable(long table) {
     return Native.getLong(table + TABLE_METATABLE) != 0;
   }
@@ -114,7 +128,7 @@ final class LuaLayout {
     setNil(array, array + ((long) arraySize(table) << VALUE_SHIFT));
   }
 
-  private static void setNil(long from, long end) {
+  static void setNil(long from, long end) {
     for (long value = from; value < end; value += VALUE_BYTES) {
       Native.putInt(value + VALUE_TYPE, LuaApi.TYPE_NIL);
     }

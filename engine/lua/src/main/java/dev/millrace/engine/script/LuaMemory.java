@@ -1,5 +1,6 @@
 package dev.millrace.engine.script;
 
+import static dev.millrace.engine.script.Structs.VALUE_BYTES;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import java.lang.foreign.Arena;
@@ -26,8 +27,6 @@ import java.util.Set;
 final class LuaMemory {
   private static final FunctionDescriptor TYPE =
       FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG);
-
-  private static final int VALUE_BYTES = LuaLayout.VALUE_BYTES;
 
   /** The initial size of a Lua 5.1 stack: {@code BASIC_STACK_SIZE + EXTRA_STACK} = 45 values. */
   private static final int INITIAL_STACK_BYTES = 45 * VALUE_BYTES;
@@ -98,44 +97,57 @@ final class LuaMemory {
   }
 
   /** {@code lua_Alloc}: resizes a block, frees it (new size 0) or allocates one (null block). */
-  long allocate(long data, long block, long oldBytes, long newBytes) {
+  @SuppressWarnings("unused") // called through a method handle
+  private long allocate(long data, long block, long oldBytes, long newBytes) {
     try {
-      boolean stack = block == 0 ? newBytes == INITIAL_STACK_BYTES : isStack(block, oldBytes);
-      long margin = stack ? STACK_MARGIN_BYTES : 0;
-      long taken = block == 0 ? 0 : oldBytes + margin;
-      if (newBytes == 0) {
-        if (block != 0) {
-          usedBytes -= taken;
-          blocks.free(block, taken);
-          if (stack) {
-            forget(block);
-          }
-        }
-        return 0;
+      if (newBytes != 0) {
+        return resize(block, oldBytes, newBytes);
       }
-      long grown = newBytes + margin - taken;
-      if (grown > 0 && !unbounded && usedBytes + grown > bytesMax) {
-        return 0;
-      }
-      long moved = blocks.resize(block, taken, newBytes + margin);
-      if (moved != 0) {
-        usedBytes += grown;
-        if (stack && moved != block) {
-          forget(block);
-          remember(moved);
-        }
-      }
-      return moved;
-    } catch (Throwable impossible) {
-      // This cannot happen, because C functions throw no Java exceptions. Report a failed
-      // allocation anyway, since an exception must never escape into Lua's C code.
+      free(block, oldBytes);
+      return 0;
+    } catch (RuntimeException | Error unexpected) {
+      // Report a failed allocation, since an exception must never escape into Lua's C code.
       return 0;
     }
   }
 
+  /** Resizes a block, or allocates one if it is null. Returns its address, or 0 on failure. */
+  long resize(long block, long oldBytes, long newBytes) {
+    boolean stack = block == 0 ? newBytes == INITIAL_STACK_BYTES : isStack(block, oldBytes);
+    long margin = stack ? STACK_MARGIN_BYTES : 0;
+    long taken = block == 0 ? 0 : oldBytes + margin;
+    long grown = newBytes + margin - taken;
+    if (grown > 0 && !unbounded && usedBytes + grown > bytesMax) {
+      return 0;
+    }
+    long moved = blocks.resize(block, taken, newBytes + margin);
+    if (moved != 0) {
+      usedBytes += grown;
+      if (stack && moved != block) {
+        forget(block);
+        remember(moved);
+      }
+    }
+    return moved;
+  }
+
+  /** Frees a block, unless it is null. */
+  void free(long block, long bytes) {
+    if (block == 0) {
+      return;
+    }
+    long taken = bytes;
+    if (isStack(block, bytes)) {
+      taken += STACK_MARGIN_BYTES;
+      forget(block);
+    }
+    usedBytes -= taken;
+    blocks.free(block, taken);
+  }
+
   private boolean isStack(long block, long bytes) {
-    return bytes % VALUE_BYTES == 0
-        && bytes >= INITIAL_STACK_BYTES / 2
+    return bytes >= INITIAL_STACK_BYTES / 2
+        && bytes % VALUE_BYTES == 0
         && (block == firstStack || (!otherStacks.isEmpty() && otherStacks.contains(block)));
   }
 

@@ -41,6 +41,7 @@ public final class LuaState implements AutoCloseable {
   private static final int INSTRUCTIONS_PER_POLL = 100_000;
   private static final int ERRORS_PER_POLL = 1_000;
   private static final int CALLS_PER_COLLECTION_STEP = 50;
+  private static final long FLOOR = Long.getLong("floor", 0);
   private static final long GARBAGE_BYTES_IGNORED = 8 << 20;
 
   /**
@@ -61,6 +62,8 @@ public final class LuaState implements AutoCloseable {
 
   private final Arena arena = Arena.ofShared();
   private final LuaMemory memory;
+  private final LuaHeap heap;
+  private final Sweeper sweeper;
   private final ByteBuilder builder;
   private final Interrupt interrupt;
   private final Supplier<String> stopText;
@@ -119,6 +122,8 @@ public final class LuaState implements AutoCloseable {
     if (main == 0) {
       throw new OutOfMemoryError("not enough memory for a Lua state");
     }
+    heap = LuaHeap.open(memory, main);
+    sweeper = new Sweeper(heap, main);
     LuaApi.openLibraries(main);
     push(main, this::describeError);
     errorHandler = LuaApi.top(main);
@@ -287,6 +292,7 @@ public final class LuaState implements AutoCloseable {
   private int enter(LuaFunction function, long lua) {
     boolean before = memory.unbounded(true);
     try {
+      sweeper.step();
       collectIfOverdue(lua);
       return function.run(lua);
     } catch (LuaError error) {
@@ -387,7 +393,11 @@ public final class LuaState implements AutoCloseable {
   public void endCall() {
     LuaApi.setTop(main, BASE);
     builder.clear();
-    if (++calls % CALLS_PER_COLLECTION_STEP == 0) {
+    sweeper.step();
+    long g = LuaLayout.global(main);
+    if (usedBytes() < FLOOR && Native.getByte(g + 33) == 0) {
+      Native.putLong(g + 112, Math.max(FLOOR, Native.getLong(g + 112)));
+    } else if (++calls % CALLS_PER_COLLECTION_STEP == 0) {
       LuaApi.collect(main, LuaApi.COLLECT_STEP, 1);
     }
     liveBytes = Math.min(restingBytes, usedBytes());
@@ -411,6 +421,7 @@ public final class LuaState implements AutoCloseable {
     if (!closed) {
       closed = true;
       memory.unbounded(true);
+      heap.close();
       LuaApi.close(main);
       builder.free();
       memory.close();

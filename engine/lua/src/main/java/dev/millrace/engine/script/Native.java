@@ -44,6 +44,14 @@ final class Native {
     Memory.rawPutLong(address, value);
   }
 
+  static void addLong(long address, long amount) {
+    putLong(address, getLong(address) + amount);
+  }
+
+  static boolean equal(long first, long second, long bytes) {
+    return Memory.rawEqual(first, second, bytes);
+  }
+
   static byte[] bytes(long address, int length) {
     byte[] copy = new byte[length];
     MemorySegment.copy(ALL, ValueLayout.JAVA_BYTE, address, copy, 0, length);

@@ -250,6 +250,10 @@ public final class Memory {
       CheckedMemory.require(a, bytes);
       CheckedMemory.require(b, bytes);
     }
+    return rawEqual(a, b, bytes);
+  }
+
+  public static boolean rawEqual(long a, long b, long bytes) {
     if (bytes >= 8) {
       long last = bytes - 8;
       for (long i = 0; i < last; i += 8) {

@@ -13,10 +13,8 @@ import dev.millrace.engine.script.Sandbox;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -58,7 +56,7 @@ public final class Libraries implements AutoCloseable {
   private final Environment environment;
   private final ScriptEngine engine;
   private final Map<String, Library> libraries = new LinkedHashMap<>();
-  private final Map<String, Library.Function> functions = new HashMap<>();
+  private final FunctionIndex functions = new FunctionIndex();
 
   private final ScriptState state;
   private @Nullable Library loading;
@@ -190,21 +188,16 @@ public final class Libraries implements AutoCloseable {
 
   private void requireNew(Library library, @Nullable Library old) {
     for (String name : library.functions.keySet()) {
-      Library.Function existing = functions.get(folded(name));
+      Library.Function existing = functions.find(name);
       if (existing != null && existing.library() != old) {
         throw CommandError.ofData("ERR Function " + name + " already exists");
       }
     }
   }
 
-  /** Function names are case-insensitive; library names are not. */
-  private static String folded(String name) {
-    return name.toLowerCase(Locale.ROOT);
-  }
-
   private void add(Library library) {
     libraries.put(library.name, library);
-    library.functions.forEach((name, function) -> functions.put(folded(name), function));
+    library.functions.values().forEach(functions::add);
   }
 
   private void remove(Library library) {
@@ -214,7 +207,7 @@ public final class Libraries implements AutoCloseable {
 
   private void unlist(Library library) {
     libraries.remove(library.name, library);
-    library.functions.keySet().forEach(name -> functions.remove(folded(name)));
+    library.functions.keySet().forEach(functions::remove);
   }
 
   /** Releases a library's functions to Lua's garbage collector. */
@@ -272,13 +265,13 @@ public final class Libraries implements AutoCloseable {
    * does not exist.
    */
   @Nullable Command kind(Request request) {
-    Library.Function function = functions.get(folded(request.text(1)));
+    Library.Function function = functions.find(request.address(1), request.length(1));
     return function == null ? null : ScriptKinds.of(function.flags());
   }
 
   /** FCALL and FCALL_RO. */
   void call(Call call, boolean readOnly) {
-    Library.Function function = functions.get(folded(call.text(1)));
+    Library.Function function = functions.find(call.address(1), call.length(1));
     if (function == null) {
       throw new CommandError("ERR Function not found");
     }

@@ -306,6 +306,10 @@ final class LuaReplies {
 
   private static void table(
       long lua, int table, ReplyWriter out, int protocol, ScriptRunner runner) {
+    if (!LuaApi.hasHashPart(lua, table)) {
+      elements(lua, table, out, protocol, runner);
+      return;
+    }
     if (isText(ERR.get(lua, table))) {
       String text = LuaValues.textUntilNul(lua, -1);
       COUNTED.get(lua, table);
@@ -346,6 +350,11 @@ final class LuaReplies {
       return;
     }
     LuaApi.setTop(lua, table);
+    elements(lua, table, out, protocol, runner);
+  }
+
+  private static void elements(
+      long lua, int table, ReplyWriter out, int protocol, ScriptRunner runner) {
     out.begin();
     int count = 0;
     while (true) {
