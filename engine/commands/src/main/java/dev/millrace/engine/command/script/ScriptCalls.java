@@ -12,7 +12,6 @@ import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.DoubleText;
 import dev.millrace.engine.protocol.DroppedReplies;
-import dev.millrace.engine.protocol.ReplyBuffer;
 import dev.millrace.engine.protocol.ReplyPool;
 import dev.millrace.engine.protocol.ReplyWriter;
 import dev.millrace.engine.protocol.Request;
@@ -180,12 +179,17 @@ final class ScriptCalls implements AutoCloseable {
     if (callsMade % CALLS_PER_INTERRUPT_CHECK == 0) {
       state.pollInterrupt(lua);
     }
-    ReplyBuffer first = Objects.requireNonNull(reply.take(), "a command without a reply");
-    if (!state.hasRoom(first.chainBytes())) {
-      first.discardChain();
-      throw LuaError.NO_MEMORY;
+    if (reply.bytesPending() == 0) {
+      throw new IllegalStateException(command.fullName() + " has not replied");
     }
-    return replies.push(lua, first, reply.protocol());
+    try {
+      if (!state.hasRoom(reply.bytesPending())) {
+        throw LuaError.NO_MEMORY;
+      }
+      return replies.push(lua, reply.peek(), reply.protocol());
+    } finally {
+      reply.rewind();
+    }
   }
 
   private void takeArguments(long lua) {
