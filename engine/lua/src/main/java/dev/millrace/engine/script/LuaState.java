@@ -41,7 +41,6 @@ public final class LuaState implements AutoCloseable {
   private static final int INSTRUCTIONS_PER_POLL = 100_000;
   private static final int ERRORS_PER_POLL = 1_000;
   private static final int CALLS_PER_COLLECTION_STEP = 50;
-  private static final long FLOOR = Long.getLong("floor", 0);
   private static final long GARBAGE_BYTES_IGNORED = 8 << 20;
 
   /**
@@ -394,10 +393,7 @@ public final class LuaState implements AutoCloseable {
     LuaApi.setTop(main, BASE);
     builder.clear();
     sweeper.step();
-    long g = LuaLayout.global(main);
-    if (usedBytes() < FLOOR && Native.getByte(g + 33) == 0) {
-      Native.putLong(g + 112, Math.max(FLOOR, Native.getLong(g + 112)));
-    } else if (++calls % CALLS_PER_COLLECTION_STEP == 0) {
+    if (++calls % CALLS_PER_COLLECTION_STEP == 0) {
       LuaApi.collect(main, LuaApi.COLLECT_STEP, 1);
     }
     liveBytes = Math.min(restingBytes, usedBytes());

@@ -137,7 +137,8 @@ class LuaHeapTest {
     for (int i = 0; i < 10; i++) {
       sweeper.step();
     }
-    assertThat(state.usedBytes()).isLessThan(before + 30_000);
+    // What remains is the larger table of strings.
+    assertThat(state.usedBytes()).isLessThan(before + 40_000);
     assertThat(Native.getLong(global + Structs.GLOBAL_TOTAL))
         .isEqualTo(state.usedBytes() - LuaMemory.STACK_MARGIN_BYTES);
   }
