@@ -3,9 +3,9 @@ package dev.millrace.engine.script;
 /**
  * A global variable that holds a new array for each script, as {@code KEYS} does.
  *
- * <p>Short arrays are reused, so that a short script leaves no tables for the collector.
- * A script cannot notice that: the {@link Sandbox} gives it no place to keep a reference, and a
- * table whose shape it has changed is dropped.
+ * <p>Short arrays are reused, so that a short script leaves no tables for the collector. A script
+ * cannot notice that: the {@link Sandbox} gives it no place to keep a reference, and a table whose
+ * shape it has changed is dropped.
  *
  * <p>Owned by: the thread that runs the state.
  */

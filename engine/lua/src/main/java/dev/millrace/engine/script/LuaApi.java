@@ -9,7 +9,8 @@ import java.lang.invoke.MethodHandle;
 
 /**
  * One-to-one bindings of the Lua C API functions that Millrace uses; pointers are raw addresses.
- * See chapter 3 of the Lua 5.1 reference manual. The most frequent use {@link LuaLayout} or {@link LuaHeap} instead of C.
+ * See chapter 3 of the Lua 5.1 reference manual. The most frequent use {@link LuaLayout} or {@link
+ * LuaHeap} instead of C.
  *
  * <p>Some functions raise Lua errors when misused (a nil key, unreserved stack space). Such an
  * error would longjmp across Java frames and crash the process, so callers must validate first.

@@ -35,8 +35,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the strings and tables of one Lua state in Java, exactly as Lua would. Lua's own functions
- * take a call into C, and a call back into Java for each block that they allocate.
+ * Creates the strings and tables of one Lua state in Java, exactly as Lua would. Lua's own
+ * functions take a call into C, and a call back into Java for each block that they allocate.
  *
  * <p>Only the common cases are here. A method that returns false has changed nothing, and {@link
  * LuaApi} then calls Lua. So Lua still runs its collector when that is due, resizes its table of
@@ -115,7 +115,8 @@ final class LuaHeap {
     }
     int length = (int) bytes;
     int hash = hash(address, length);
-    long bucket = Native.getLong(global + GLOBAL_BUCKETS) + (long) (hash & (buckets - 1)) * Long.BYTES;
+    long bucket =
+        Native.getLong(global + GLOBAL_BUCKETS) + (long) (hash & (buckets - 1)) * Long.BYTES;
     long string = Native.getLong(bucket);
     while (string != 0 && !matches(string, hash, address, length)) {
       string = Native.getLong(string);

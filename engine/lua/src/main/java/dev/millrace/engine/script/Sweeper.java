@@ -28,8 +28,8 @@ import static dev.millrace.engine.script.Structs.WHITES;
 /**
  * Continues the sweep of Lua's collector in Java, where freeing a block is not a call from C. Lua
  * alone decides which objects are dead. Both sides advance the same cursors, so Lua sweeps whatever
- * this class does not: while a script calls no Java function, and at a coroutine, or at dead code or
- * userdata.
+ * this class does not: while a script calls no Java function, and at a coroutine, or at dead code
+ * or userdata.
  *
  * <p>Owned by: the thread that runs the Lua state.
  */
@@ -41,7 +41,7 @@ final class Sweeper {
   private static final int TYPE_COROUTINE = 8;
   private static final int TYPE_UPVALUE = 10;
 
-  /** The buckets of strings, or the other objects, that a step visits: some microseconds (L6). */
+  /** The buckets of strings, or the other objects, that a step visits: tens of microseconds (L6). */
   private static final int STEP = 2048;
 
   private final LuaHeap heap;

@@ -7,7 +7,8 @@ import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Random;
+import java.util.random.RandomGenerator;
+import java.util.random.RandomGeneratorFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -22,7 +23,7 @@ class LuaHeapTest {
   private final LuaState state = new LuaState(64 << 20, () -> false, () -> "");
   private final long lua = state.main();
   private final long global = LuaLayout.global(lua);
-  private final Random random = new Random(1);
+  private final RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(1);
 
   @BeforeAll
   static void load() throws IOException {
@@ -147,13 +148,15 @@ class LuaHeapTest {
   @ParameterizedTest
   @ValueSource(ints = {20, 200, 2000})
   void nothingThatAScriptCanReachShouldBeFreed(int collectorSpeed) {
-    state.push(lua, caller -> {
-      LuaApi.createTable(caller, random.nextInt(2), random.nextInt(2));
-      LuaValues.push(caller, "text " + (long) LuaApi.toNumber(caller, 3));
-      LuaApi.rawSetAt(caller, -2, 1);
-      LuaApi.rawSetAt(caller, 1, LuaValues.checkInt(caller, 2));
-      return 0;
-    });
+    state.push(
+        lua,
+        caller -> {
+          LuaApi.createTable(caller, random.nextInt(2), random.nextInt(2));
+          LuaValues.push(caller, "text " + (long) LuaApi.toNumber(caller, 3));
+          LuaApi.rawSetAt(caller, -2, 1);
+          LuaApi.rawSetAt(caller, 1, LuaValues.checkInt(caller, 2));
+          return 0;
+        });
     LuaValues.setField(lua, LuaApi.GLOBALS, "put");
     String script =
         """
@@ -179,7 +182,8 @@ class LuaHeapTest {
           end
         end
         return 'intact'
-        """;
-    assertThat(run(script.formatted(collectorSpeed))).isEqualTo("intact");
+        """
+            .formatted(collectorSpeed);
+    assertThat(run(script)).isEqualTo("intact");
   }
 }
