@@ -148,29 +148,6 @@ public abstract sealed class ReplyChain permits ReplyWriter {
     return first;
   }
 
-  /** The pending output, to be read in place before {@link #rewind}. There must be some. */
-  public ReplyBuffer peek() {
-    assert openCount == 0 && !overflowed && bytesPending() > 0;
-    seal();
-    return Objects.requireNonNull(head);
-  }
-
-  /**
-   * Discards the pending output, but keeps its first buffer for the next. That saves the atomic
-   * operations of the pool for a client whose replies the server reads itself.
-   */
-  public void rewind() {
-    ReplyBuffer first = peek();
-    ReplyBuffer rest = first.detach();
-    if (rest != null) {
-      rest.discardChain();
-    }
-    tail = first;
-    sealedBytes = 0;
-    at = first.address();
-    limit = at + first.capacity();
-  }
-
   /**
    * Sends the pending output. Both arguments take effect even if there is no output.
    *
@@ -316,11 +293,7 @@ public abstract sealed class ReplyChain permits ReplyWriter {
    * call with other clients' replies.
    */
   final void expect(long bytes) {
-    if (bytes > limit - at && bytesPending() == 0) {
-      ReplyBuffer rewound = take();
-      if (rewound != null) {
-        rewound.discardChain();
-      }
+    if (tail == null) {
       next(bytes <= ReplyPool.MEDIUM_BYTES ? bytes : HEADER_BYTES);
     }
   }

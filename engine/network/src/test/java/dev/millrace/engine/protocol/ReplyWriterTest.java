@@ -66,27 +66,6 @@ class ReplyWriterTest {
   }
 
   @Test
-  void aRewoundWriterShouldStartTheNextReplyInItsFirstBuffer() {
-    out.bulk(new byte[1_000_000]);
-    ReplyBuffer first = out.peek();
-    out.rewind();
-    assertThat(out.bytesPending()).isZero();
-    out.integer(1);
-    assertThat(out.peek()).isSameAs(first);
-    assertThat(written()).isEqualTo(":1\r\n");
-  }
-
-  @Test
-  void aRewoundWriterShouldStillPutAStringOfMediumSizeIntoOneBuffer() {
-    out.ok();
-    out.rewind();
-    try (Region value = new Region(30_000)) {
-      out.bulk(value.address(), 30_000);
-    }
-    assertThat(out.peek().next()).isNull();
-  }
-
-  @Test
   void shouldWriteEveryReplyTypeInResp2AndResp3() {
     assertThat(in(2, ReplyWriter::ok)).isEqualTo("+OK\r\n");
     assertThat(in(2, w -> w.simple("PONG"))).isEqualTo("+PONG\r\n");

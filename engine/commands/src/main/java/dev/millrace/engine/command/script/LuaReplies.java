@@ -51,22 +51,26 @@ final class LuaReplies {
   private int replyProtocol;
 
   /**
-   * Pushes a complete reply onto the Lua stack.
+   * Pushes a complete reply onto the Lua stack and releases its buffers.
    *
    * @return false if the reply is an error, which is pushed as a table
    */
   boolean push(long lua, ReplyBuffer first, int protocol) {
     replyProtocol = protocol;
-    if (first.next() == null) {
-      return push(lua, first.address());
-    }
-    try (Region whole = new Region(first.chainBytes())) {
-      long to = whole.address();
-      for (ReplyBuffer b = first; b != null; b = b.next()) {
-        Memory.copy(b.address(), to, b.length());
-        to += b.length();
+    try {
+      if (first.next() == null) {
+        return push(lua, first.address());
       }
-      return push(lua, whole.address());
+      try (Region whole = new Region(first.chainBytes())) {
+        long to = whole.address();
+        for (ReplyBuffer b = first; b != null; b = b.next()) {
+          Memory.copy(b.address(), to, b.length());
+          to += b.length();
+        }
+        return push(lua, whole.address());
+      }
+    } finally {
+      first.discardChain();
     }
   }
 

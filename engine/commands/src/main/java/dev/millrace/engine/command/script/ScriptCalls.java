@@ -12,6 +12,7 @@ import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.DoubleText;
 import dev.millrace.engine.protocol.DroppedReplies;
+import dev.millrace.engine.protocol.ReplyBuffer;
 import dev.millrace.engine.protocol.ReplyPool;
 import dev.millrace.engine.protocol.ReplyWriter;
 import dev.millrace.engine.protocol.Request;
@@ -179,17 +180,12 @@ final class ScriptCalls implements AutoCloseable {
     if (callsMade % CALLS_PER_INTERRUPT_CHECK == 0) {
       state.pollInterrupt(lua);
     }
-    if (reply.bytesPending() == 0) {
-      throw new IllegalStateException(command.fullName() + " has not replied");
+    ReplyBuffer first = Objects.requireNonNull(reply.take(), "a command without a reply");
+    if (!state.hasRoom(first.chainBytes())) {
+      first.discardChain();
+      throw LuaError.NO_MEMORY;
     }
-    try {
-      if (!state.hasRoom(reply.bytesPending())) {
-        throw LuaError.NO_MEMORY;
-      }
-      return replies.push(lua, reply.peek(), reply.protocol());
-    } finally {
-      reply.rewind();
-    }
+    return replies.push(lua, first, reply.protocol());
   }
 
   private void takeArguments(long lua) {
