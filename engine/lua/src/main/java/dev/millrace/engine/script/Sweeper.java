@@ -41,7 +41,9 @@ final class Sweeper {
   private static final int TYPE_COROUTINE = 8;
   private static final int TYPE_UPVALUE = 10;
 
-  /** The buckets of strings, or the other objects, that a step visits: tens of microseconds (L6). */
+  /**
+   * The buckets of strings, or the other objects, that a step visits: tens of microseconds (L6).
+   */
   private static final int STEP = 2048;
 
   private final LuaHeap heap;
