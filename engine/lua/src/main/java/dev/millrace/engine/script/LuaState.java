@@ -61,6 +61,8 @@ public final class LuaState implements AutoCloseable {
 
   private final Arena arena = Arena.ofShared();
   private final LuaMemory memory;
+  private final LuaHeap heap;
+  private final Sweeper sweeper;
   private final ByteBuilder builder;
   private final Interrupt interrupt;
   private final Supplier<String> stopText;
@@ -119,6 +121,8 @@ public final class LuaState implements AutoCloseable {
     if (main == 0) {
       throw new OutOfMemoryError("not enough memory for a Lua state");
     }
+    heap = LuaHeap.open(memory, main);
+    sweeper = new Sweeper(heap, main);
     LuaApi.openLibraries(main);
     push(main, this::describeError);
     errorHandler = LuaApi.top(main);
@@ -287,6 +291,7 @@ public final class LuaState implements AutoCloseable {
   private int enter(LuaFunction function, long lua) {
     boolean before = memory.unbounded(true);
     try {
+      sweeper.step();
       collectIfOverdue(lua);
       return function.run(lua);
     } catch (LuaError error) {
@@ -387,6 +392,7 @@ public final class LuaState implements AutoCloseable {
   public void endCall() {
     LuaApi.setTop(main, BASE);
     builder.clear();
+    sweeper.step();
     if (++calls % CALLS_PER_COLLECTION_STEP == 0) {
       LuaApi.collect(main, LuaApi.COLLECT_STEP, 1);
     }
@@ -411,6 +417,7 @@ public final class LuaState implements AutoCloseable {
     if (!closed) {
       closed = true;
       memory.unbounded(true);
+      heap.close();
       LuaApi.close(main);
       builder.free();
       memory.close();
