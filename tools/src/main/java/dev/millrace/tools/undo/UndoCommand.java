@@ -113,7 +113,7 @@ public final class UndoCommand implements Callable<Integer> {
         List<StreamRange> periods = periodsIn(location);
         if (lacksShards && !withoutOtherShards) {
           throw new IOException(
-              "nothing was changed: --into is a cluster, but %s has only one shard, so the job would stay on the others. Give the backup of the whole cluster. Or add --without-other-shards, and run undo on each master's directory"
+              "nothing was changed: --into is a cluster, but %s has only one shard, so the job would stay on any other. Give the backup of the whole cluster. Or add --without-other-shards, and run undo on each master's directory"
                   .formatted(location.address()));
         }
         Job job = new Job(choice, matcher, periods, repeatsKeys);

@@ -113,9 +113,11 @@ final class LuaMemory {
 
   /** Resizes a block, or allocates one if it is null. Returns its address, or 0 on failure. */
   long resize(long block, long oldBytes, long newBytes) {
-    boolean stack = block == 0 ? newBytes == INITIAL_STACK_BYTES : isStack(block, oldBytes);
+    boolean wasStack = block != 0 && isStack(block, oldBytes);
+    // Another block of a stack's initial size may later get a size that no stack has.
+    boolean stack = block == 0 ? newBytes == INITIAL_STACK_BYTES : wasStack && fitsStack(newBytes);
     long margin = stack ? STACK_MARGIN_BYTES : 0;
-    long taken = block == 0 ? 0 : oldBytes + margin;
+    long taken = block == 0 ? 0 : oldBytes + (wasStack ? STACK_MARGIN_BYTES : 0);
     long grown = newBytes + margin - taken;
     if (grown > 0 && !unbounded && usedBytes + grown > bytesMax) {
       return 0;
@@ -123,8 +125,10 @@ final class LuaMemory {
     long moved = blocks.resize(block, taken, newBytes + margin);
     if (moved != 0) {
       usedBytes += grown;
-      if (stack && moved != block) {
+      if (wasStack) {
         forget(block);
+      }
+      if (stack) {
         remember(moved);
       }
     }
@@ -146,9 +150,12 @@ final class LuaMemory {
   }
 
   private boolean isStack(long block, long bytes) {
-    return bytes >= INITIAL_STACK_BYTES / 2
-        && bytes % VALUE_BYTES == 0
+    return fitsStack(bytes)
         && (block == firstStack || (!otherStacks.isEmpty() && otherStacks.contains(block)));
+  }
+
+  private static boolean fitsStack(long bytes) {
+    return bytes >= INITIAL_STACK_BYTES / 2 && bytes % VALUE_BYTES == 0;
   }
 
   private void remember(long stack) {

@@ -57,7 +57,9 @@ final class Sweeper {
   /** Sweeps a little, if the collector is in that phase. */
   void step() {
     byte phase = Native.getByte(global + GLOBAL_PHASE);
-    if (phase == SWEEPING_STRINGS || phase == SWEEPING_OBJECTS) {
+    // A stopped collector has the largest unsigned threshold.
+    if ((phase == SWEEPING_STRINGS || phase == SWEEPING_OBJECTS)
+        && Native.getLong(global + GLOBAL_THRESHOLD) >= 0) {
       sweep(phase);
     }
   }

@@ -93,6 +93,19 @@ class LuaStateTest {
   }
 
   @Test
+  void l7_anArrayOfAStacksSizeThatShrinksShouldGiveBackAllItsMemory() {
+    try (LuaState state = newState()) {
+      String script =
+          "for round = 1, 100 do local t = {string.byte(string.rep('x', 45), 1, 45)}"
+              + " for i = 17, 45 do t[i] = nil end t.x = 1 end collectgarbage()";
+      run(state, script);
+      long before = state.usedBytes();
+      run(state, script);
+      assertThat(state.usedBytes()).isLessThan(before + LuaMemory.STACK_MARGIN_BYTES);
+    }
+  }
+
+  @Test
   void shouldAllocateEachLuaStackWithASafetyMargin() {
     try (LuaState state = newState()) {
       run(state, "kept = {}");
