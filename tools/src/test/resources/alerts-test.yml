@@ -42,7 +42,7 @@ tests:
     promql_expr_test:
       - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 10m
-        exp_samples: [{labels: '{}', value: 27}]
+        exp_samples: [{labels: '{}', value: 28}]
 
   - name: no alert fires for a healthy server
     interval: 1m
