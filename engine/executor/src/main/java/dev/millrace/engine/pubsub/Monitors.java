@@ -152,25 +152,28 @@ public final class Monitors implements CallObserver, CommandGroup, AutoCloseable
 
   private void quote(long address, int length) {
     line.raw('"');
+    int copied = 0;
     for (int i = 0; i < length; i++) {
       byte b = Memory.getByte(address + i);
-      switch (b) {
-        case '"', '\\' -> line.raw('\\').raw(b);
-        case '\n' -> line.raw("\\n");
-        case '\r' -> line.raw("\\r");
-        case '\t' -> line.raw("\\t");
-        case 7 -> line.raw("\\a");
-        case '\b' -> line.raw("\\b");
-        default -> {
-          if (b >= ' ' && b <= '~') {
-            line.raw(b);
-          } else {
-            line.raw("\\x").raw(HEX.charAt((b >> 4) & 15)).raw(HEX.charAt(b & 15));
-          }
-        }
+      if (b < ' ' || b > '~' || b == '"' || b == '\\') {
+        line.raw(address + copied, i - copied);
+        escape(b);
+        copied = i + 1;
       }
     }
-    line.raw('"');
+    line.raw(address + copied, length - copied).raw('"');
+  }
+
+  private void escape(byte b) {
+    switch (b) {
+      case '"', '\\' -> line.raw('\\').raw(b);
+      case '\n' -> line.raw("\\n");
+      case '\r' -> line.raw("\\r");
+      case '\t' -> line.raw("\\t");
+      case 7 -> line.raw("\\a");
+      case '\b' -> line.raw("\\b");
+      default -> line.raw("\\x").raw(HEX.charAt((b >> 4) & 15)).raw(HEX.charAt(b & 15));
+    }
   }
 
   @Override
