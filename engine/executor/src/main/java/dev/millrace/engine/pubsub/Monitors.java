@@ -154,7 +154,8 @@ public final class Monitors implements CallObserver, CommandGroup, AutoCloseable
     line.raw('"');
     int copied = 0;
     for (int i = 0; i < length; i++) {
-      byte b = Memory.getByte(address + i);
+      // Not checked byte by byte, because the copies below check the range.
+      byte b = Memory.rawByte(address + i);
       if (b < ' ' || b > '~' || b == '"' || b == '\\') {
         line.raw(address + copied, i - copied);
         escape(b);
