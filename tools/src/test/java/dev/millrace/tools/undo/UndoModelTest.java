@@ -110,6 +110,9 @@ class UndoModelTest {
     Map<ModelKey, String> atStart = clients.values();
     List<Object> options = new ArrayList<>(repeats ? List.of("--repeated") : List.of());
     options.add("--command=" + String.join(",", UndoModel.JOB_COMMANDS));
+    if (!entry.equals(targets.getLast())) {
+      options.add("--without-other-shards"); // The source is one directory.
+    }
 
     outputOf(undo(options, EveryType.address(entry)), 0);
     assertThat(clients.values()).as("after the report").isEqualTo(atStart);
