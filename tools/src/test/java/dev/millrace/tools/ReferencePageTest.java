@@ -30,11 +30,11 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 import redis.clients.jedis.params.CommandListFilterByParams;
 
-/** Generates docs/reference.md from the help of the tools and of the MILLRACE command. */
+/** Generates docs/reference/tools.md from the help of the tools and of the MILLRACE command. */
 @Tag("server")
 @Timeout(300)
 class ReferencePageTest {
-  private static final Path PAGE = Path.of("../docs/reference.md");
+  private static final Path PAGE = Path.of("../docs/reference/tools.md");
   private static final String UPDATE = "config/run-test ReferencePageTest -Dmillrace.update=true";
   private static final int WIDTH = 110;
 

@@ -22,7 +22,7 @@ class VersionTest {
     "CHANGELOG.md, ## (\\d\\S+)",
     "tools/packages/chart/Chart.yaml, version: (.+)",
     "tools/packages/chart/Chart.yaml, appVersion: (.+)",
-    "docs/java.md, <version>(.+)</version>",
+    "docs/reference/java.md, <version>(.+)</version>",
     "docs/install.md, millrace:(\\d\\S+)"
   })
   void pomChartAndDocsShouldMatchTheServerVersion(String file, String version) throws IOException {

@@ -12,7 +12,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Works out from docs/retention.md which segments must remain, and replays them. */
+/** Works out from docs/reference/retention.md which segments must remain, and replays them. */
 class RetentionModelTest {
   private record Closed(long end, long millis) {}
 

@@ -148,7 +148,7 @@ class CheckFilesTest {
 
   @Test
   void eachCommandWithADifferenceShouldExistAndBeDocumented() throws IOException {
-    String page = Files.readString(Path.of("../docs/compatibility.md"));
+    String page = Files.readString(Path.of("../docs/reference/compatibility.md"));
     try (ServerTables millrace = new ServerTables()) {
       for (String name : ServerCheck.DIFFERENCES.keySet()) {
         assertThat(millrace.command(name)).as(name).isNotNull();

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * Client libraries find the master and its replica, beside a backup and a replica that is down, and
  * write after a failover. Redis 8.8 must meet the same expectations, which are the table of {@code
- * docs/compatibility.md}.
+ * docs/reference/compatibility.md}.
  */
 @Tag("server")
 @Timeout(600)

@@ -16,8 +16,8 @@ import java.util.stream.IntStream;
 /** Compares the outcomes of episodes with those on Redis. */
 final class Comparison implements AutoCloseable {
   /**
-   * Where docs/compatibility.md allows other outcomes. Matched against "request => our reply <>
-   * Redis's reply".
+   * Where docs/reference/compatibility.md allows other outcomes. Matched against "request => our
+   * reply <> Redis's reply".
    */
   private static final Pattern DOCUMENTED =
       Pattern.compile(

@@ -67,7 +67,7 @@ class UndoTest {
             "481601544", from);
 
     List<CommandLineRun> runs =
-        ManualPages.page("undo")
+        ManualPages.page("reference/undo")
             .lines()
             .filter(line -> line.startsWith("./millrace "))
             .map(line -> CommandLineRun.of(ManualPages.words(line, words).toArray()))
@@ -198,7 +198,8 @@ class UndoTest {
 
   @Test
   void theCommandsThatTheManualNamesShouldBeEnough() throws IOException {
-    String rules = ManualPages.page("undo").replaceAll("(?s).*Its user needs `([^`]*)`.*", "$1");
+    String rules =
+        ManualPages.page("reference/undo").replaceAll("(?s).*Its user needs `([^`]*)`.*", "$1");
     source.send("ACL SETUSER u on >p ~* " + rules + "; SELECT 1; SET a old");
     source.job("RENAME a b");
 

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Reads the changes that docs/changes.md promises, once the AOF keeps nothing for replicas. */
+/**
+ * Reads the changes that docs/reference/changes.md promises, once the AOF keeps nothing for
+ * replicas.
+ */
 @Timeout(120)
 @Tag("server")
 class ChangeRetentionTest {

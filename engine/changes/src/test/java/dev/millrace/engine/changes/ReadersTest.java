@@ -276,7 +276,7 @@ class ReadersTest {
   @Test
   void shouldRunEveryCommandOfTheManual() throws IOException {
     List<String> commands =
-        Files.readAllLines(Path.of("../../docs/changes.md")).stream()
+        Files.readAllLines(Path.of("../../docs/reference/changes.md")).stream()
             .filter(line -> line.startsWith("> "))
             .toList();
     assertThat(commands).isNotEmpty();

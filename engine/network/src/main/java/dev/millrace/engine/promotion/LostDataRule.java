@@ -6,7 +6,7 @@ import java.util.stream.Stream;
 
 /**
  * Decides whether a master has lost data that a replica has, and must be replaced (law L5). A pure
- * function for server, cluster and Sentinel, whose table is in {@code docs/lost-data.md}.
+ * function for server, cluster and Sentinel, whose table is in {@code docs/reference/lost-data.md}.
  */
 public final class LostDataRule {
   public static final long UNKNOWN_KEYS = -1;

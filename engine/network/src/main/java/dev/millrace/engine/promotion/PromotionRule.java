@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a replica may be promoted. A pure function, whose table is in {@code
- * docs/stale-replicas.md}.
+ * docs/reference/stale-replicas.md}.
  *
  * <p>Data is judged by its age when the master was last alive, because a dead master makes no
  * writes that a replica could miss. The state of the link counts only if that age is unknown.

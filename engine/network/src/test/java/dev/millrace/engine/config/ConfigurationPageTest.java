@@ -12,9 +12,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Checks {@code docs/configuration.md} against the declared directives. */
+/** Checks {@code docs/reference/configuration.md} against the declared directives. */
 class ConfigurationPageTest {
-  private static final Path PAGE = Path.of("..", "..", "docs", "configuration.md");
+  private static final Path PAGE = Path.of("..", "..", "docs", "reference", "configuration.md");
   private static final Pattern ROW =
       Pattern.compile("(?m)^\\| \\**`([a-z0-9_-]+)`\\**( †)? \\| `([^`]*)` \\| [^|]+ \\|$");
 

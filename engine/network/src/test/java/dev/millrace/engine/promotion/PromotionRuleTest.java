@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** The table of the promotion rule. The limit on the age is 30 s, and that on the lag 10 s. */
 class PromotionRuleTest {
-  private static final Path PAGE = Path.of("..", "..", "docs", "stale-replicas.md");
+  private static final Path PAGE = Path.of("..", "..", "docs", "reference", "stale-replicas.md");
 
   private static ReplicaFacts facts(
       Content content, long age, long linkDown, long lag, @Nullable String obstacle) {

@@ -4,7 +4,7 @@ import dev.millrace.engine.config.PersistenceSettings.PostponeRewrite;
 
 /**
  * Decides when an automatic AOF rewrite starts, when it waits, and how fast a snapshot runs. Pure
- * functions; docs/retention.md explains them to operators.
+ * functions; docs/reference/retention.md explains them to operators.
  *
  * <p>The invariant is that <em>a base is complete before the room runs out</em>. The rules for it
  * use {@link RewriteFacts#spareBytes}. A rewrite starts while twice the AOF's growth is spare, and

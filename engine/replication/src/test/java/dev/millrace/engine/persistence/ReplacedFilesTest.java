@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Works out from docs/lost-data.md which replaced datasets must remain. */
+/** Works out from docs/reference/lost-data.md which replaced datasets must remain. */
 class ReplacedFilesTest {
   private record Saved(Path file, int bytes) {}
 

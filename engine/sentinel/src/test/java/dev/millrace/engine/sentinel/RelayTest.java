@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The deployment of docs/relay.md: only the relay is Millrace. */
+/** The deployment of docs/reference/relay.md: only the relay is Millrace. */
 @Timeout(240)
 @Tag("server")
 @Tag("long")

@@ -26,12 +26,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks that Millrace has every command that a real Redis lists, with the same COMMAND INFO. The
- * result is the table in {@code docs/compatibility.md}: this test verifies it, or regenerates it
- * with {@code -Dmillrace.compatibility.write=true}.
+ * result is the table in {@code docs/reference/compatibility.md}: this test verifies it, or
+ * regenerates it with {@code -Dmillrace.compatibility.write=true}.
  */
 @Tag("server")
 class CompatibilityTest {
-  private static final Path PAGE = Path.of("..", "..", "docs", "compatibility.md");
+  private static final Path PAGE = Path.of("..", "..", "docs", "reference", "compatibility.md");
   private static final String BEGIN = "<!-- begin: commands -->\n";
   private static final String END = "<!-- end: commands -->\n";
 
@@ -150,7 +150,8 @@ class CompatibilityTest {
       return;
     }
     assertThat(page.substring(from, to))
-        .as("docs/compatibility.md; -Dmillrace.compatibility.write=true on this test writes it")
+        .as(
+            "docs/reference/compatibility.md; -Dmillrace.compatibility.write=true on this test writes it")
         .isEqualTo(table);
   }
 
@@ -269,7 +270,8 @@ class CompatibilityTest {
       one.replaceAll((field, value) -> show(value).replace(", deprecated_since, 2.8.12", ""));
       if (children != null) {
         // Compare only the subcommands that both servers have. Millrace lacks some subcommands,
-        // which docs/compatibility.md lists. It may also have subcommands that are newer than this
+        // which docs/reference/compatibility.md lists. It may also have subcommands that are newer
+        // than this
         // Redis.
         Map<String, Object> known = docs(list(children));
         known

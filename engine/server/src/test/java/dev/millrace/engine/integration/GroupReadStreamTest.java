@@ -44,7 +44,7 @@ class GroupReadStreamTest {
           .isEqualTo(comparable(twins.real()))
           .anyMatch(command -> command.startsWith("XCLAIM s g c2 0 3-1 TIME"));
       // Unlike Redis, Millrace propagates XGROUP SETID even if XREADGROUP has no NOACK option. See
-      // docs/compatibility.md.
+      // docs/reference/compatibility.md.
       assertThat(ours).contains("XGROUP SETID s g 1-1 ENTRIESREAD 1");
     }
   }

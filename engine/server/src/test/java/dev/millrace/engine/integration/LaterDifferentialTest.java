@@ -108,7 +108,7 @@ class LaterDifferentialTest {
       String expected = theirs.client().wire(command);
       String reply = ours.client().wire(command);
       // Skip XINFO, because a consumer group's lag can differ after a trim with ACKED. See
-      // docs/compatibility.md.
+      // docs/reference/compatibility.md.
       if (!command[0].equals("XINFO")) {
         assertThat(reply).as("command %d: %s", i, Arrays.toString(command)).isEqualTo(expected);
       }

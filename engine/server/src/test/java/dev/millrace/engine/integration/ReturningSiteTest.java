@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * The replicas of a site return at different offsets over one slow link, to a master that takes
  * writes only while its local replica keeps up. The bounds are those of {@code
- * docs/replication.md}.
+ * docs/reference/replication.md}.
  */
 @Tag("server")
 @Timeout(900)

@@ -53,7 +53,7 @@ enum Condition {
   REPLICA_DIFFERS(
       Severity.WARNING,
       5,
-      "Send clients elsewhere until it has had a full sync. If it takes none, its server log says why: see \"A replica repairs itself\" in docs/full-sync.md."),
+      "Send clients elsewhere until it has had a full sync. If it takes none, its server log says why: see \"A replica repairs itself\" in docs/reference/full-sync.md."),
   REPLICA_RETURN_STALLED(Severity.WARNING, 5, "Check the link, and the master's server log."),
   REPLICA_STALE(Severity.WARNING, 5, Condition.LAG_REMEDY),
   REPLICA_LAGGING(Severity.WARNING, 5, Condition.LAG_REMEDY),

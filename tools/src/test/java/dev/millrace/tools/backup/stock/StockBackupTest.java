@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * A backup does a stock master no harm, and the master's own program loads what it restores. Runs
- * the commands of docs/backup-of-redis.md, with the documented ACL.
+ * the commands of docs/reference/backup-of-redis.md, with the documented ACL.
  */
 @Timeout(300)
 @Tag("server")
@@ -110,7 +110,7 @@ class StockBackupTest {
 
   private void backUpAndRestore(String version) throws Exception {
     List<String> commands =
-        ManualPages.page("backup-of-redis")
+        ManualPages.page("reference/backup-of-redis")
             .lines()
             .filter(line -> line.matches("(\\./millrace|redis-server) .*"))
             .toList();

@@ -25,8 +25,9 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Judges each deletion of a segment by docs/retention.md: a limit is exceeded, and neither a
- * restart nor a replica needs the segment. A replica's position is its last ACK on the socket.
+ * Judges each deletion of a segment by docs/reference/retention.md: a limit is exceeded, and
+ * neither a restart nor a replica needs the segment. A replica's position is its last ACK on the
+ * socket.
  *
  * @param links all links that this server process has had to replicas, oldest first
  */
