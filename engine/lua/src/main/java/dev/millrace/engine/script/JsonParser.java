@@ -114,7 +114,7 @@ final class JsonParser {
           throw expected("colon", token);
         }
         value(lua, next());
-        LuaApi.rawSet(lua, -3);
+        TableGrowth.set(state, lua, -3);
         token = next();
         if (token == Token.OBJECT_END) {
           break;
@@ -139,7 +139,7 @@ final class JsonParser {
     if (token != Token.ARRAY_END) {
       for (int i = 1; ; i++) {
         value(lua, token);
-        LuaApi.rawSetAt(lua, -2, i);
+        TableGrowth.setAt(state, lua, -2, i);
         token = next();
         if (token == Token.ARRAY_END) {
           break;

@@ -269,7 +269,7 @@ final class MessagePackLibrary {
       LuaApi.createTable(lua, 0, 0);
       for (long i = 1; i <= count; i++) {
         value(lua);
-        LuaApi.rawSetAt(lua, -2, (int) i);
+        TableGrowth.setAt(state, lua, -2, (int) i);
       }
     }
 
@@ -286,7 +286,7 @@ final class MessagePackLibrary {
         if (type == LuaApi.TYPE_NUMBER && Double.isNaN(LuaApi.toNumber(lua, -2))) {
           throw LuaError.plain("table index is NaN");
         }
-        LuaApi.rawSet(lua, -3);
+        TableGrowth.set(state, lua, -3);
       }
     }
   }

@@ -401,15 +401,9 @@ public final class Sandbox {
     if (LuaApi.type(lua, 1) != LuaApi.TYPE_TABLE || LuaApi.top(lua) < 3 || !isKey(lua, 2)) {
       throw LuaError.raisedBy(nativeRawSet);
     }
-    requireRoomToGrow();
     LuaApi.setTop(lua, 3);
-    LuaApi.rawSet(lua, 1);
+    TableGrowth.set(state, lua, 1);
     return 1;
-  }
-
-  /** The allocator has no limit while Java runs, so a table exceeds it by its last doubling. */
-  private void requireRoomToGrow() {
-    state.requireRoom(0);
   }
 
   private static boolean isKey(long lua, int index) {
@@ -498,15 +492,14 @@ public final class Sandbox {
         || !(append || (arguments == 3 && LuaApi.isNumber(lua, 2)))) {
       throw LuaError.raisedBy(nativeInsert);
     }
-    requireRoomToGrow();
     long end = LuaApi.objectLength(lua, 1) + 1;
     long at = append ? end : (int) LuaValues.toLong(LuaApi.toNumber(lua, 2));
     long size = Math.max(end, at);
     for (long i = size; i > at; i--) {
       LuaApi.rawGetAt(lua, 1, (int) (i - 1));
-      LuaApi.rawSetAt(lua, 1, (int) i);
+      TableGrowth.setAt(state, lua, 1, (int) i);
     }
-    LuaApi.rawSetAt(lua, 1, (int) at);
+    TableGrowth.setAt(state, lua, 1, (int) at);
     return 0;
   }
 }
