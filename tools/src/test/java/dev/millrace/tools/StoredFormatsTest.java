@@ -33,7 +33,8 @@ class StoredFormatsTest {
     "8, 5123, 6d33604746ced16ac188ed1c6d861a954deb4911",
     "9, 5123, 6d33604746ced16ac188ed1c6d861a954deb4911",
     "10, 5123, 6d33604746ced16ac188ed1c6d861a954deb4911",
-    "11, 5123, 6d33604746ced16ac188ed1c6d861a954deb4911"
+    "11, 5123, 6d33604746ced16ac188ed1c6d861a954deb4911",
+    "12, 5123, 6d33604746ced16ac188ed1c6d861a954deb4911"
   })
   void whatAReleaseHasStoredShouldOpenWhole(int format, long keys, String digest) throws Exception {
     assertHolds(unpack(format, "data"), keys, digest);

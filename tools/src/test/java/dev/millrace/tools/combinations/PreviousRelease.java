@@ -11,8 +11,8 @@ import java.util.Locale;
 
 /** The latest release, which is built from the repository's history once and then cached. */
 public final class PreviousRelease implements Release {
-  private static final String VERSION = "0.9.0";
-  private static final String COMMIT = "a30042341";
+  private static final String VERSION = "0.10.0";
+  private static final String COMMIT = "035a8479a";
 
   private final Path home;
 

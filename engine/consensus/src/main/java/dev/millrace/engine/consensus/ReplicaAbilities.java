@@ -73,7 +73,7 @@ final class ReplicaAbilities {
     replicas = awaited;
     errors.clear();
     awaited.forEach((address, profile) -> {
-      // A node is unknown until its handshake. Release 0.9.0 has all of today's abilities.
+      // A node is unknown until its handshake. Release 0.10.0 has all of today's abilities.
       Set<String> theirs = profile.abilities().isEmpty() ? own() : profile.abilities();
       for (String ability : own()) {
         if (!theirs.contains(ability)) {

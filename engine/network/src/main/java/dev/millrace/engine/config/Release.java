@@ -18,7 +18,7 @@ public final class Release {
 
   /** What a peer that is too old is told. */
   public static final String UPGRADE_ADVICE =
-      "upgrade an older release through 0.9.0, or stop the whole deployment for the upgrade";
+      "upgrade an older release one release at a time, or stop the whole deployment for the upgrade";
 
   private Release() {}
 }

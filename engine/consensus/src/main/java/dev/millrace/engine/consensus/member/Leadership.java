@@ -19,7 +19,7 @@ final class Leadership implements Role {
   /** The leader sends its commit offset to the voters at most once per this interval. */
   private static final long CHECKPOINT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  /** The pause after a roster change that had no effect, as with voters of an older release. */
+  /** The pause after a roster change that had no effect. */
   private static final long ROSTER_RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** A handover waits up to 1/10 of the timeout for the replication stream to stop growing. */

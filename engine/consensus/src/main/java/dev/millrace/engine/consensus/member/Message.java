@@ -104,7 +104,7 @@ public sealed interface Message {
 
   /**
    * Tells the leader that the sender is getting on with a large write; see {@link ProgressWatch}.
-   * An earlier release ignores the last token, and so reads a {@link Kind#BUSY} notice.
+   * On the wire it is a {@link Kind#BUSY} notice with one more token.
    */
   record Progress(String groupId, long epoch, String node) implements Message {
     private static final String MARK = "progress";

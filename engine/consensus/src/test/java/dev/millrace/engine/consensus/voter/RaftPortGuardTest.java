@@ -60,7 +60,7 @@ class RaftPortGuardTest {
   @Test
   void shouldRejectACallerThatDoesNotNameItself() {
     assertThat(guard(true, "secret").check(APPEND, new Metadata(), HERE).getDescription())
-        .contains("0.9.0");
+        .contains("upgrade an older release");
   }
 
   @Test
