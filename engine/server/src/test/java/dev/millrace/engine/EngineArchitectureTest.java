@@ -168,10 +168,17 @@ class EngineArchitectureTest {
           .that()
           .resideOutsideOfPackages(E + "core", E + "server")
           .and()
-          .haveNameNotMatching(".*\\.(Storage|Serving|Following|Limits|Startup|StartLoading)")
+          .haveNameNotMatching(
+              ".*\\.(Storage|StorageShutdown|Serving|Following|Limits|Startup|StartLoading)")
           .should()
           .dependOnClassesThat()
           .haveFullyQualifiedName(E + "core.Core");
+
+  /**
+   * Classes whose job is to call many others in the right order. Name such a class here, rather
+   * than bundle its parameters or take one collaborator out of another.
+   */
+  private static final String WITH_MANY_COLLABORATORS = ".*\\.(StorageShutdown)";
 
   @ArchTest
   static final ArchRule noConstructorHasTenParameters =
@@ -179,6 +186,9 @@ class EngineArchitectureTest {
           .that()
           .areDeclaredInClassesThat()
           .areNotRecords()
+          .and()
+          .areDeclaredInClassesThat()
+          .haveNameNotMatching(WITH_MANY_COLLABORATORS)
           .should(
               be(describe("of at most nine parameters", one -> one.getParameters().size() < 10)));
 

@@ -51,7 +51,7 @@ final class LogDirectives {
     this.log = store.log();
     this.lifeCycle = storage.lifeCycle();
     this.stream = store.stream();
-    this.gate = storage.replyGate();
+    this.gate = storage.waits().replyGate();
     this.requests = storage.baseRequests();
     this.position = store.position();
     this.call = call;

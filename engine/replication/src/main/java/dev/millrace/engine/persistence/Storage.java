@@ -1,12 +1,10 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.append.JournalState;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.StreamBounds;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.admin.Persistence;
-import dev.millrace.engine.admin.info.DiskStatus;
 import dev.millrace.engine.admin.info.InfoSection;
 import dev.millrace.engine.admin.info.PersistenceInfo;
 import dev.millrace.engine.command.Client;
@@ -15,25 +13,19 @@ import dev.millrace.engine.config.PersistenceSettings;
 import dev.millrace.engine.core.CatchUp;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.Dataset;
-import dev.millrace.engine.pipeline.BackPressure;
-import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.pipeline.Periodic;
-import dev.millrace.engine.pipeline.ReplyGate;
-import dev.millrace.engine.pipeline.ReplyOrder;
 import dev.millrace.engine.pipeline.RequestRing;
 import dev.millrace.engine.pipeline.Slice;
-import dev.millrace.engine.snapshot.SnapshotOutcome;
 import java.io.IOException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 
 /**
- * The entry point of this package: the AOF, snapshots and saves of one server.
+ * The entry point of this package: the AOF, snapshots and saves of one server. {@link DiskWaits}
+ * makes clients wait for them, and {@link StorageShutdown} ends them.
  *
  * <p>Owned by: executor thread, unless a method states otherwise.
  */
-public final class Storage implements StorageAtShutdown {
+public final class Storage {
 
   private final Environment environment;
   private final Core core;
@@ -48,30 +40,19 @@ public final class Storage implements StorageAtShutdown {
   private final SaveRequests saveRequests;
   private final BaseRequests baseRequests;
   private final ServerPersistence persistence;
-  private final LastBase lastBase;
-  private final BackgroundThread checker;
   private final LogRepair repair;
   private final BackgroundCompression compression;
-  private final DiskPressure pressure;
   private final CatchUp catchUp;
   private final Rewrites rewrites;
   private final CatchUpPressure catchUpPressure;
-  private final DiskWatch diskWatch;
-  private final ReplyGate gate;
-  private final ReplyDeadline replyDeadline;
-  private final JournalHandOff handOff;
+  private final DiskWaits waits;
+  private final StorageShutdown shutdown;
   private final WriteTimes writeTimes;
   private final ReplacedDatasets replacedDatasets;
   private final ForeignDumps dumps;
   private final DumpWatch dumpWatch;
   private final AbandonedMark abandoned;
   private final WritePeak peak = new WritePeak();
-
-  /** Whether the AOF had failed before {@link #stop}. Owned by the thread that stops the server. */
-  private boolean failedBeforeStop;
-
-  /** Whether the shutdown has saved the RDB file in place of a failed AOF. */
-  private volatile boolean isSavedInstead;
 
   /**
    * Does no I/O and starts no thread.
@@ -139,30 +120,51 @@ public final class Storage implements StorageAtShutdown {
     persistence =
         new ServerPersistence(
             dataset.call, dataset.clock, snapshots, saves, saveRequests, baseRequests, bases);
-    checker = new BackgroundThread(core.jobs(), requests::submit);
+    BackgroundThread checker = new BackgroundThread(core.jobs(), requests::submit);
     abandoned = new AbandonedMark(config.persistence, lifeCycle, checker);
     dumpWatch = new DumpWatch(dumps, lifeCycle, checker);
     repair =
         new LogRepair(
             aof, baseRequests, checker, position::offset, config.persistence.aofScrubRate::value);
-    lastBase = new LastBase(baseRequests, aof, position, repair);
+    LastBase lastBase = new LastBase(baseRequests, aof, position, repair);
     compression = new BackgroundCompression(environment, config.persistence, aof);
 
-    pressure =
+    DiskPressure pressure =
         new DiskPressure(
             new JournalProgress(store, lifeCycle, snapshots, core.commit()), environment::nanoTime);
     catchUp = new CatchUp(core.condition().age(), environment::nanoTime, bounds.blockBytes());
     rewrites = newRewrites();
     catchUpPressure = new CatchUpPressure(store, snapshots, rewrites);
     writeTimes = new WriteTimes(core.jobs(), store, dataset.clock, requests::submit);
-    diskWatch = new DiskWatch(store, pressure);
-    handOff = new JournalHandOff(store, this::sharesExecutorsCore);
-    ReplyOrder order =
-        new ReplyOrder(
-            config.persistence, core.clients(), lifeCycle, handOff::wake, environment::nanoTime);
-    gate = new ReplyGate(order, store.stream(), lifeCycle::acknowledgeableOffset, core.commit());
-    replyDeadline = new ReplyDeadline(order, lifeCycle, snapshots);
-    lifeCycle.beforeRestart(replyDeadline::aofReplaced);
+    waits =
+        new DiskWaits(
+            config.persistence,
+            core.clients(),
+            core.commit(),
+            store,
+            lifeCycle,
+            snapshots,
+            pressure,
+            this::sharesExecutorsCore);
+    shutdown = newShutdown(lastBase, checker);
+  }
+
+  private StorageShutdown newShutdown(LastBase lastBase, BackgroundThread checker) {
+    return new StorageShutdown(
+        core,
+        store,
+        lifeCycle,
+        snapshots,
+        saveRequests,
+        baseRequests,
+        dumps,
+        dumpWatch,
+        repair,
+        lastBase,
+        compression,
+        writeTimes,
+        checker,
+        abandoned);
   }
 
   private Snapshots newSnapshots() {
@@ -291,60 +293,8 @@ public final class Storage implements StorageAtShutdown {
     BooleanSupplier isUnsaved = persistence.flushingAll();
     Client client = core.dataset().call.current();
     if (isUnsaved != null && client != null) {
-      gate.holdWhile(client, isUnsaved);
+      waits.replyGate().holdWhile(client, isUnsaved);
     }
-  }
-
-  /** Records that DEBUG POPULATE created keys that are not in the replication stream. */
-  public void populated() {
-    lastBase.populated();
-  }
-
-  @Override
-  public boolean isComplete() {
-    return lifeCycle.isReadAtStart();
-  }
-
-  private boolean awaitsRenewal() {
-    return baseRequests.has(BaseRequests.Cause.PROMOTION);
-  }
-
-  @Override
-  public boolean hasDump() {
-    return dumps.hasDump();
-  }
-
-  @Override
-  public boolean hasLogFailed() {
-    return lifeCycle.writeError() == JournalState.FAILED;
-  }
-
-  @Override
-  public long unwritableBytes() {
-    return lifeCycle.unwritableBytes();
-  }
-
-  @Override
-  public boolean isBaseAwaited(boolean mustLoadInRedis) {
-    return (awaitsRenewal() && !lifeCycle.hasFailed()) || lastBase.isAwaited(mustLoadInRedis);
-  }
-
-  @Override
-  public boolean isCheckAwaited() {
-    boolean isAofAwaited = repair.isCheckAwaited();
-    return dumpWatch.isCheckAwaited(environment.monotonicMillis()) || isAofAwaited;
-  }
-
-  @Override
-  public boolean needsRepair() {
-    return repair.isNeeded();
-  }
-
-  @Override
-  public void resetFinalCheck() {
-    repair.resetFinalCheck();
-    dumpWatch.resetFinalCheck();
-    lastBase.reset();
   }
 
   /**
@@ -357,24 +307,6 @@ public final class Storage implements StorageAtShutdown {
             || lifeCycle.state() == LogState.FAILED
         ? 0
         : core.config().persistence.snapshotMaxRate.value();
-  }
-
-  @Override
-  public boolean trySave(Consumer<SnapshotOutcome.Result> ended) {
-    if (snapshots.isRunning()) {
-      return false;
-    }
-    saveRequests
-        .saves()
-        .startInForeground(
-            core.dataset().call.changesTotal(),
-            core.clock().getAsLong(),
-            result -> {
-              isSavedInstead = result == SnapshotOutcome.Result.DONE && hasLogFailed();
-              ended.accept(result);
-            });
-    core.requests().wake();
-    return true;
   }
 
   /** The executor job that advances the creation or replacement of an AOF. */
@@ -409,9 +341,14 @@ public final class Storage implements StorageAtShutdown {
     return persistence;
   }
 
-  /** Makes writers wait while the disk cannot keep up. */
-  public BackPressure backPressure() {
-    return pressure;
+  /** Makes writers and replies wait for the disk. */
+  public DiskWaits waits() {
+    return waits;
+  }
+
+  /** The checks before a shutdown, and the stop itself. */
+  public StorageShutdown shutdown() {
+    return shutdown;
   }
 
   /** Whether this server is a replica that catches up. */
@@ -424,43 +361,19 @@ public final class Storage implements StorageAtShutdown {
     return catchUpPressure;
   }
 
-  /** Holds replies until their writes are on disk, where that is configured. */
-  public ReplyGate replyGate() {
-    return gate;
-  }
-
   /** The write rate in a peak; 0 outside one. Any thread. */
   public long peakBytesPerSecond() {
     return peak.bytesPerSecond();
-  }
-
-  /** How well the disk keeps up with the AOF. */
-  public DiskStatus diskStatus() {
-    return diskWatch.status();
   }
 
   public ReplacedDatasets replacedDatasets() {
     return replacedDatasets;
   }
 
-  /** The job that warns of a slow disk, and ends the wait of replies for one that is stuck. */
-  public Periodic diskWatch() {
-    return nowMillis -> {
-      diskWatch.tick(nowMillis);
-      replyDeadline.tick(nowMillis);
-      handOff.tick(nowMillis);
-    };
-  }
-
-  /** Waits briefly for the replies that wait for the AOF. Any thread except the executor. */
-  public void awaitHeldReplies() throws InterruptedException {
-    replyDeadline.awaitHeld(environment);
-  }
-
   /** Resets the counters, for CONFIG RESETSTAT. */
   public void resetStatistics() {
     snapshots.resetStatistics();
-    diskWatch.resetStatistics();
+    waits.resetStatistics();
   }
 
   /** The job that starts snapshots for save points, AOF growth and AOF repair. */
@@ -481,7 +394,7 @@ public final class Storage implements StorageAtShutdown {
           boolean _ = saves.start(nowMillis);
         }
         rewrites.tick(nowMillis);
-        if (hasAof && !snapshots.isRunning() && settings.followsSavePoints(hasDump())) {
+        if (hasAof && !snapshots.isRunning() && settings.followsSavePoints(dumps.hasDump())) {
           saves.startOptional(nowMillis, admitSave);
         }
       }
@@ -503,7 +416,7 @@ public final class Storage implements StorageAtShutdown {
             lifeCycle,
             bases,
             store.log(),
-            diskWatch::status,
+            waits::diskStatus,
             replicasAwaitBase);
     return new PersistenceInfo(
             facts,
@@ -519,61 +432,6 @@ public final class Storage implements StorageAtShutdown {
     new LogDirectives(
             this, core.config().persistence, core.dataset().call, core.loading(), core.shutdown())
         .watch();
-  }
-
-  /**
-   * Cancels the running snapshot, waits for any AOF replacement, and stops the journal at the end
-   * of the stream. Any thread except the executor, which must still be running.
-   */
-  public void stop() throws InterruptedException {
-    // Record whether the AOF had already failed before this call. Checking later would not work: on
-    // a full disk, the steps below mark the AOF as failed even if no data was lost.
-    failedBeforeStop = hasLogFailed();
-    ExecutorCalls executor = new ExecutorCalls(core.requests());
-    executor.run(baseRequests::close);
-    executor.run(saveRequests::close);
-    executor.run(snapshots::cancel);
-    executor.run(dumpWatch::tick);
-    compression.close();
-    while (executor.call(() -> lifeCycle.state().isChanging())) {
-      if (store.log().state().isWaiting()) {
-        // Do not wait for disk space during shutdown.
-        store.log().abortSpaceWait();
-      }
-      environment.sleep(TimeUnit.MILLISECONDS.toNanos(1));
-    }
-    executor.run(writeTimes::end);
-    executor.run(lifeCycle::stopJournal);
-    store.awaitDrained(executor::submit);
-    core.shutdown().step();
-    // After the AOF, so that a slow disk has had that time too, and a hung file delays no write.
-    writeTimes.awaitWritten();
-    checker.close();
-    if (abandoned.isWanted() || (isSavedInstead && failedBeforeStop)) {
-      AbandonedMark.trySet(core.config().persistence.logDirectory());
-    }
-  }
-
-  /**
-   * Reports any AOF data loss. Call on the thread that ran {@link #stop}, after the executor has
-   * stopped.
-   */
-  public AofLoss lossAfterStop() throws IOException {
-    boolean ranUntilStop =
-        lifeCycle.state().hasJournal()
-            || (lifeCycle.state() == LogState.FAILED && !failedBeforeStop);
-    if (lifeCycle.isForRestart() && ranUntilStop && repair.isNeededAfterStop()) {
-      return AofLoss.MISSING_FILE;
-    }
-    if (failedBeforeStop) {
-      return AofLoss.FAILED;
-    }
-    if (!lifeCycle.isFullyPersisted()) {
-      return AofLoss.UNWRITTEN_END;
-    }
-    return lifeCycle.isAppendonlyOn() && awaitsRenewal()
-        ? AofLoss.NO_BASE_OF_PROMOTION
-        : AofLoss.NONE;
   }
 
   /** Releases memory and files, and waits for the {@code FileJobs}. The executor has stopped. */

@@ -54,7 +54,7 @@ public final class Serving implements AutoCloseable {
     ReplicationSettings settings = config.replication;
     StreamStore store = storage.store();
     LongSupplier written = storage.lifeCycle()::sendableOffset;
-    ReplyOrder order = storage.replyGate().order();
+    ReplyOrder order = storage.waits().replyGate().order();
     Feeder feeder = new Feeder(written, store::wakeJournal, order::advanced);
     order.recipients(feeder);
     Pace pace = store.addConsumer("feeder", feeder);

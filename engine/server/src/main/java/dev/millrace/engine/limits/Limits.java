@@ -96,7 +96,8 @@ public final class Limits {
             config.consensus.isOn() ? _ -> null : minReplicas::refusal,
             dataset.clock);
     fitness =
-        new WriteFitness(writes::refusalForDisk, storage::diskStatus, memory::wouldRefuseAsMaster);
+        new WriteFitness(
+            writes::refusalForDisk, storage.waits()::diskStatus, memory::wouldRefuseAsMaster);
     guards =
         new Guards(
             new RoleGuard(link, core.condition(), core.loading(), settings),

@@ -74,7 +74,7 @@ final class Rounds {
                 .plugins()
                 .jobs(
                     List.of(
-                        storage.diskWatch(),
+                        storage.waits(),
                         server.master().feederPacing(),
                         server.master().replicaWatch(following.role()),
                         following.statusJob(),

@@ -130,7 +130,7 @@ public final class Server {
         core.environment()::monotonicMillis,
         core.clients(),
         subsystems.following().replicasAtEnd(),
-        storage,
+        storage.shutdown(),
         core.loading(),
         core.shutdown(),
         supervision,
@@ -156,11 +156,11 @@ public final class Server {
         storage.store().stream(),
         new ReplyPath(
             subsystems.limits().outputBound(subsystems.clients().messaging().outbox()),
-            storage.replyGate(),
+            storage.waits().replyGate(),
             subsystems.listeners().network()::wakeLoops),
         core.clock(),
         core.dataset().keyspace,
-        storage.backPressure());
+        storage.waits().backPressure());
   }
 
   /** Adds a callback that the executor runs on each role change. Call before {@link #start}. */
@@ -280,19 +280,19 @@ public final class Server {
     // the next steps need.
     loading.abandon();
     core.scripts().engine().signalShutdown();
-    storage.awaitHeldReplies();
+    storage.waits().awaitHeldReplies();
     subsystems.listeners().network().stop();
     subsystems.plugins().stop();
     subsystems.following().stop();
     subsystems.listeners().tls().close();
-    storage.stop();
+    storage.shutdown().stop();
     core.shutdown().step();
     executor.stop();
     Thread thread = executorThread;
     if (thread != null) {
       thread.join();
     }
-    Exit exit = lifecycle.exitAfter(storage.lossAfterStop());
+    Exit exit = lifecycle.exitAfter(storage.shutdown().lossAfterStop());
     subsystems.close();
     forcedEnd.disarm();
     ended.countDown();

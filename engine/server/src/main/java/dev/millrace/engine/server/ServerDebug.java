@@ -90,7 +90,7 @@ final class ServerDebug implements DebugActions {
 
   @Override
   public void populated() {
-    storage.populated();
+    storage.shutdown().populated();
   }
 
   @Override

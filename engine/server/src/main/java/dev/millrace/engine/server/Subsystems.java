@@ -117,7 +117,7 @@ record Subsystems(
         new OwnClient(core.dataset(), core.commands()),
         following.role(),
         master.replication(),
-        storage.replyGate(),
+        storage.waits().replyGate(),
         core.clock(),
         core.statistics()::progress,
         () -> new PluginDataset(machine.environment(), config));
