@@ -178,7 +178,8 @@ class EngineArchitectureTest {
    * Classes whose job is to call many others in the right order. Name such a class here, rather
    * than bundle its parameters or take one collaborator out of another.
    */
-  private static final String WITH_MANY_COLLABORATORS = ".*\\.(StorageShutdown)";
+  private static final String WITH_MANY_COLLABORATORS =
+      ".*\\.(StorageShutdown|MasterStreamQueue|LinkFollower)";
 
   @ArchTest
   static final ArchRule noConstructorHasTenParameters =

@@ -185,9 +185,12 @@ public final class Following implements AutoCloseable {
     position = new ReplicaPosition(core.condition(), delay);
     queue =
         new MasterStreamQueue(
+            core.environment(),
             link,
             applier,
+            delay,
             position,
+            core.condition(),
             store.stream(),
             clients,
             pipes,
@@ -348,18 +351,17 @@ public final class Following implements AutoCloseable {
         link,
         queue,
         position,
-        new LinkFollower.Bases(
-            new FullSyncStarter(
-                config,
-                executor,
-                liveDataset,
-                dataset.keyspace,
-                aof,
-                datasetSwitch,
-                new BaseInstalls(lostMaster, baseFirst),
-                partialBase,
-                room),
-            baseFirst),
+        new FullSyncStarter(
+            config,
+            executor,
+            liveDataset,
+            dataset.keyspace,
+            aof,
+            datasetSwitch,
+            new BaseInstalls(lostMaster, baseFirst),
+            partialBase,
+            room),
+        baseFirst,
         new Rejoin(executor, replication::history, rollback),
         new MasterVetting(
             ageWatch,

@@ -30,9 +30,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class LinkFollower implements MasterLink.Follower, BaseResumer {
 
-  /** The parts that take a master's base. */
-  record Bases(FullSyncStarter fullSyncs, BaseFirst baseFirst) {}
-
   private final StreamOwnership stream;
   private final CurrentLink link;
   private final MasterStreamQueue queue;
@@ -52,7 +49,8 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
       CurrentLink link,
       MasterStreamQueue queue,
       ReplicaPosition position,
-      Bases bases,
+      FullSyncStarter fullSyncs,
+      BaseFirst baseFirst,
       Rejoin rejoin,
       MasterVetting vetting,
       SelfRepair repair,
@@ -61,8 +59,8 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
     this.link = link;
     this.queue = queue;
     this.position = position;
-    this.fullSyncs = bases.fullSyncs();
-    this.baseFirst = bases.baseFirst();
+    this.fullSyncs = fullSyncs;
+    this.baseFirst = baseFirst;
     this.rejoin = rejoin;
     this.vetting = vetting;
     this.repair = repair;

@@ -144,7 +144,18 @@ public final class FollowerParts implements AutoCloseable {
     position = new ReplicaPosition(condition, delay);
     queue =
         new MasterStreamQueue(
-            link, applier, position, stream, clients, pipes, requests, () -> false, new Unpaced());
+            Environment.SYSTEM,
+            link,
+            applier,
+            delay,
+            position,
+            condition,
+            stream,
+            clients,
+            pipes,
+            requests,
+            () -> false,
+            new Unpaced());
   }
 
   private static final class Unpaced implements StreamPace {

@@ -56,9 +56,12 @@ public final class MasterStreamQueue implements Slice, AutoCloseable {
   private volatile long waitingSinceNanos = NOT_WAITING;
 
   public MasterStreamQueue(
+      Environment environment,
       CurrentLink link,
       MasterStream applier,
+      Delay delay,
       ReplicaPosition position,
+      ReplicaCondition condition,
       ReplicationStream stream,
       Clients clients,
       StreamPipes pipes,
@@ -66,7 +69,7 @@ public final class MasterStreamQueue implements Slice, AutoCloseable {
       BooleanSupplier isSnapshotCongested,
       StreamPace pace) {
     this.pipes = pipes;
-    this.environment = requests.environment();
+    this.environment = environment;
     // A task runs before the clients' requests, so a read that arrives with a write sees that
     // write.
     Runnable apply =
@@ -83,10 +86,9 @@ public final class MasterStreamQueue implements Slice, AutoCloseable {
     this.pace = pace;
     this.link = link;
     this.applier = applier;
-    this.delay = position.delay();
-
+    this.delay = delay;
     this.position = position;
-    this.condition = position.condition();
+    this.condition = condition;
     this.stream = stream;
     this.clients = clients;
   }

@@ -23,10 +23,6 @@ public final class ReplicaPosition {
     return condition;
   }
 
-  Delay delay() {
-    return delay;
-  }
-
   /**
    * Turns delayed replication on or off to match {@code repl-apply-delay}. Called when a master
    * link starts.
