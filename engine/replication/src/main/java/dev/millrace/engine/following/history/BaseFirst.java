@@ -26,8 +26,8 @@ import org.slf4j.event.Level;
 
 /**
  * The replica's side of a return with the base first (decision 0071). It offers the master its
- * {@link BaseFirstTerms}, and owns the {@link SkipState} from the master's answer until the {@link
- * HistoryFetch} has closed the gap.
+ * {@link BaseFirstTerms}, and owns the {@link BaseFirstState} from the master's answer until the
+ * {@link HistoryFetch} has closed the gap.
  *
  * <p>Owned by: executor thread.
  */
@@ -60,7 +60,7 @@ public final class BaseFirst implements Periodic {
   private final LongSupplier clockMillis;
   private final Cooldown sinceProgress = new Cooldown(STALL_MILLIS);
   private final WriteRate rate = new WriteRate();
-  private SkipState state = SkipState.NONE;
+  private BaseFirstState state = BaseFirstState.NONE;
   private long skippedBytes;
   private long baseFrom;
   private long gapStart = BaseFirstTerms.NO_GAP;
@@ -121,7 +121,7 @@ public final class BaseFirst implements Periodic {
 
   /** Never during a fetch: a link that is slower than the writes would carry base after base. */
   boolean mayLeaveLink() {
-    return occasion == Occasion.RECONNECT && state == SkipState.NONE && mayAsk();
+    return occasion == Occasion.RECONNECT && state == BaseFirstState.NONE && mayAsk();
   }
 
   void leftLink() {
@@ -241,7 +241,7 @@ public final class BaseFirst implements Periodic {
 
   /** Called when the fetch cannot go on. It is no fault if retention would not keep the rest. */
   void limited(String why, boolean isFault) {
-    if (state == SkipState.FETCHING && cause.isEmpty()) {
+    if (state == BaseFirstState.FETCHING && cause.isEmpty()) {
       LOG.atLevel(isFault ? Level.WARN : Level.INFO)
           .log(
               "This replica's AOF lacks {} of what it had missed: {}. Its dataset is complete, and"
@@ -268,12 +268,12 @@ public final class BaseFirst implements Periodic {
           true);
     }
     if (open != null && open.isBaseFirst() && open.state() == LinkState.SYNC && !isSwapped()) {
-      enter(SkipState.LOADING, Math.max(0, open.rdbBytes() - open.rdbBytesRead()));
+      enter(BaseFirstState.LOADING, Math.max(0, open.rdbBytes() - open.rdbBytesRead()));
     } else if (gaps.isEmpty()) {
-      enter(SkipState.NONE, 0);
+      enter(BaseFirstState.NONE, 0);
     } else {
       enter(
-          isFetchExpected() ? SkipState.FETCHING : SkipState.INCOMPLETE,
+          isFetchExpected() ? BaseFirstState.FETCHING : BaseFirstState.INCOMPLETE,
           Math.max(
               1,
               gaps.stream()
@@ -296,7 +296,7 @@ public final class BaseFirst implements Periodic {
     return log == null ? List.of() : log.gaps();
   }
 
-  private void enter(SkipState next, long left) {
+  private void enter(BaseFirstState next, long left) {
     if (left > leftBytes) {
       rate.restart();
     }
@@ -305,17 +305,17 @@ public final class BaseFirst implements Periodic {
       return;
     }
     SegmentedLog log = storage.store().log().log();
-    if (next == SkipState.FETCHING) {
+    if (next == BaseFirstState.FETCHING) {
       LOG.info(
           "Fetching the {} that this replica has missed, behind the live stream",
           InfoWriter.human(left));
-    } else if (next == SkipState.NONE
+    } else if (next == BaseFirstState.NONE
         && log != null
         && log.held().start() <= gapStart
-        && state != SkipState.LOADING
+        && state != BaseFirstState.LOADING
         && log.gaps().isEmpty()) {
       LOG.info("This replica has fetched all that it had missed, and its AOF is complete");
-    } else if (next == SkipState.NONE && !gaps().isEmpty()) {
+    } else if (next == BaseFirstState.NONE && !gaps().isEmpty()) {
       LOG.warn(
           "This server is now a master, and its AOF lacks what it had missed from offset {} to {}. Restores and replicas cannot use that part unless it becomes a replica again.",
           gaps().getFirst().start(),
@@ -330,16 +330,16 @@ public final class BaseFirst implements Periodic {
     long nowMillis = clockMillis.getAsLong();
     tick(nowMillis);
     double bytesPerSecond =
-        state == SkipState.INCOMPLETE ? 0 : rate.bytesPerSecond(-leftBytes, nowMillis);
+        state == BaseFirstState.INCOMPLETE ? 0 : rate.bytesPerSecond(-leftBytes, nowMillis);
     out.field("repl_skip_state", state.name().toLowerCase(Locale.ROOT));
     out.field("repl_skipped_bytes", skippedBytes);
     out.field("repl_skip_left_bytes", leftBytes);
     out.field(
         "repl_skip_left_seconds",
-        state == SkipState.NONE
+        state == BaseFirstState.NONE
             ? 0
             : bytesPerSecond > 0 ? (long) Math.ceil(leftBytes / bytesPerSecond) : -1);
-    if (state == SkipState.INCOMPLETE) {
+    if (state == BaseFirstState.INCOMPLETE) {
       out.field("repl_skip_reason", cause.replaceAll("[^ -~]", "?"));
     }
   }

@@ -8,7 +8,7 @@ package dev.millrace.engine.following.history;
  *                    FETCHING ⇄ INCOMPLETE → NONE    when retention deletes the files before the gap
  * </pre>
  */
-enum SkipState {
+enum BaseFirstState {
   NONE,
   /** The master's base is arriving. The dataset is still the old one. */
   LOADING,
