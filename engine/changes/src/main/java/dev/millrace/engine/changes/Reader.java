@@ -142,7 +142,7 @@ final class Reader implements AutoCloseable {
    * Meanwhile, the AOF keeps as much data as {@code change-stream-retention} allows.
    */
   void start() {
-    SegmentedLog log = server.replication().log().log();
+    SegmentedLog log = server.replication().aof().current();
     if (log != null) {
       retainFrom(log, 0);
     }
@@ -254,7 +254,7 @@ final class Reader implements AutoCloseable {
   }
 
   private boolean isCurrent(ChangeStream stream) {
-    SegmentedLog log = server.replication().log().log();
+    SegmentedLog log = server.replication().aof().current();
     return log == null || (stream.log() == log && stream.tags().history().equals(log.history()));
   }
 
@@ -263,7 +263,7 @@ final class Reader implements AutoCloseable {
    * until there is an AOF.
    */
   private @Nullable ChangeStream session() throws IOException {
-    SegmentedLog log = server.replication().log().log();
+    SegmentedLog log = server.replication().aof().current();
     ChangeStream before = session;
     if (log == null || (before != null && isCurrent(before))) {
       return before;

@@ -110,7 +110,7 @@ final class ConsensusNode
   }
 
   private void begin() {
-    SegmentedLog log = server.replication().log().log();
+    SegmentedLog log = server.replication().aof().current();
     boolean isAofComplete = log != null && !log.recovery().fresh() && !log.recovery().tailLost();
     files.run(
         () -> file.begin(isAofComplete, config.consensus.timeout.value()),

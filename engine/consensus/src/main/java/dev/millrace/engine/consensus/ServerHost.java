@@ -322,7 +322,7 @@ final class ServerHost implements Host {
 
   @Override
   public long written() {
-    SegmentedLog log = server.replication().log().log();
+    SegmentedLog log = server.replication().aof().current();
     return log == null ? -1 : log.writtenOffset();
   }
 
@@ -370,7 +370,7 @@ final class ServerHost implements Host {
 
   @Override
   public boolean isDiskFailing() {
-    return server.replication().log().state().isFailing();
+    return server.replication().aof().state().isFailing();
   }
 
   @Override

@@ -178,7 +178,7 @@ public final class Following implements AutoCloseable {
             applier,
             new StreamIntake(store.stream(), link::acknowledge),
             offset ->
-                new LogReread(store.log(), pipes.fromLog(core.requests()::wake), offset).start(),
+                new LogReread(store.aof(), pipes.fromLog(core.requests()::wake), offset).start(),
             limitFile,
             dataset.clock,
             dataset.clock::fromWall);
@@ -275,7 +275,7 @@ public final class Following implements AutoCloseable {
 
   private PartialBaseKeeper newPartialBaseKeeper() {
     return new PartialBaseKeeper(
-        storage.store().log(),
+        storage.store().aof(),
         () -> DiskUse.scratchDirectory(core.config().persistence),
         new BackgroundThread(core.jobs(), executor::submit));
   }
@@ -297,7 +297,7 @@ public final class Following implements AutoCloseable {
         link,
         position,
         core.dataset().keyspace,
-        storage.store().log(),
+        storage.store().aof(),
         executor,
         core.clock());
   }
@@ -310,7 +310,7 @@ public final class Following implements AutoCloseable {
       LostMaster lostMaster, MasterCheck masterCheck, PluginCommands plugins) {
     Config config = core.config();
     Dataset dataset = core.dataset();
-    CurrentAof aof = storage.store().log();
+    CurrentAof aof = storage.store().aof();
     Snapshots snapshots = storage.snapshots();
     ReplicaLinks replication = masterSide.replication();
 

@@ -80,7 +80,7 @@ final class AofCreator {
    * serve replicas, the AOF is kept in memory.
    */
   void start(Purpose purpose, String reason, Consumer<Boolean> ended) {
-    SegmentedLog former = aof.log();
+    SegmentedLog former = aof.current();
     boolean isOnDisk = purpose == Purpose.RESTART || !lifeCycle.isFailing();
     Change change = lifeCycle.begin(LogState.STARTING, purpose, reason);
     if (!isOnDisk) {

@@ -262,7 +262,7 @@ public final class AofLifeCycle implements AofDurability, ReplyOrder.Aof {
    * thread.
    */
   public long sendableOffset() {
-    SegmentedLog log = aof.log();
+    SegmentedLog log = aof.current();
     return (isNeededByClients() || isAnyAofAwaited) && log != null && aof.isWriting()
         ? log.writtenOffset()
         : Long.MAX_VALUE;
@@ -346,7 +346,7 @@ public final class AofLifeCycle implements AofDurability, ReplyOrder.Aof {
    * having no AOF.
    */
   public boolean isCurrent(@Nullable SegmentedLog known) {
-    return aof.log() == known && !state.isChanging();
+    return aof.current() == known && !state.isChanging();
   }
 
   /** Whether all required data reached the disk. Valid once the AOF writer has stopped. */
@@ -520,7 +520,7 @@ public final class AofLifeCycle implements AofDurability, ReplyOrder.Aof {
 
     private void settle(Purpose reached, LogState withoutJournal, String reason) {
       hold.close();
-      SegmentedLog log = aof.log();
+      SegmentedLog log = aof.current();
       LogState next;
       if (log == null) {
         next = LogState.OFF;

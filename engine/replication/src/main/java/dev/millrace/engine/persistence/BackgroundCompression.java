@@ -56,7 +56,7 @@ final class BackgroundCompression implements Periodic {
       retry.start(nowMillis);
       state = State.IDLE;
     }
-    SegmentedLog log = aof.log();
+    SegmentedLog log = aof.current();
     if (state != State.IDLE || shouldStop() || log == null || !retry.isOver(nowMillis)) {
       return;
     }

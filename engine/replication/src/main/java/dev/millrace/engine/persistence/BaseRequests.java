@@ -149,7 +149,7 @@ public final class BaseRequests implements Slice {
   private Optional<AofLifeCycle.Change> beginDeletion() {
     if (lifeCycle.purpose() != Purpose.REPLICAS
         || lifeCycle.state().isChanging()
-        || aof.log() == null
+        || aof.current() == null
         || snapshots.isRunning()
         || isClosed) {
       return Optional.empty();

@@ -51,9 +51,9 @@ public final class CatchUpPressure {
    * Checks the disk. During a wait, the executor is woken when the journal or the base advances.
    */
   public void update(long nowMillis, long lagBytes) {
-    SegmentedLog log = store.log().log();
+    SegmentedLog log = store.aof().current();
     if (log == null
-        || !store.log().isWriting()
+        || !store.aof().isWriting()
         || !(awaitsJournal(log) || rewrites.pausesCatchUp(log, lagBytes))) {
       release();
       return;
@@ -73,7 +73,7 @@ public final class CatchUpPressure {
     if (log.writtenOffset() >= needed) {
       return false;
     }
-    store.log().notifyOfNextWrite();
+    store.aof().notifyOfNextWrite();
     // The journal may have written everything before it saw the request.
     return log.writtenOffset() < needed;
   }

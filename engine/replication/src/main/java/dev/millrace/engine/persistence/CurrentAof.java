@@ -206,7 +206,7 @@ public final class CurrentAof implements EventHandler<StreamEvent<JournalControl
   }
 
   /** The AOF; null if there is none. */
-  public @Nullable SegmentedLog log() {
+  public @Nullable SegmentedLog current() {
     return log;
   }
 

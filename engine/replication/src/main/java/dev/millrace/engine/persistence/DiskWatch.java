@@ -60,7 +60,7 @@ final class DiskWatch implements Periodic {
 
   @Override
   public void tick(long nowMillis) {
-    SegmentedLog log = store.log().log();
+    SegmentedLog log = store.aof().current();
     if (log == null) {
       return;
     }
@@ -80,7 +80,7 @@ final class DiskWatch implements Periodic {
     if (!stall.check(stallNanos >= LONG_STALL_NANOS, nowMillis)) {
       return;
     }
-    Journal journal = store.log().journal();
+    Journal journal = store.aof().journal();
     if (journal != null && journal.isPausedForBase()) {
       LOG.warn(
           "A rewrite needs the last free space of the AOF's volume: writers have been waiting for"
@@ -101,7 +101,7 @@ final class DiskWatch implements Periodic {
 
   /** Writers only slow down while fsyncs hang, so the time since the disk last moved counts too. */
   private long currentStallNanos() {
-    Journal journal = store.log().journal();
+    Journal journal = store.aof().journal();
     return Math.max(pressure.currentStallNanos(), journal == null ? 0 : journal.stuckNanos());
   }
 
@@ -121,7 +121,7 @@ final class DiskWatch implements Periodic {
 
   /** The current disk statistics. */
   DiskStatus status() {
-    SegmentedLog log = store.log().log();
+    SegmentedLog log = store.aof().current();
     DiskStatus.Stalls stalls =
         new DiskStatus.Stalls(pressure.stalls(), currentStallNanos(), pressure.totalStallNanos());
     if (log == null) {

@@ -27,7 +27,7 @@ final class JournalHandOff implements Periodic {
     this.mayShareCore = mayShareCore;
     Environment environment = store.environment();
     if (environment.hasKernelThreads()) {
-      store.log().onJournalThread(affinity::join, affinity::leave);
+      store.aof().onJournalThread(affinity::join, affinity::leave);
     }
   }
 

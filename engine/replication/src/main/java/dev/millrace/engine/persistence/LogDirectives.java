@@ -28,7 +28,7 @@ final class LogDirectives {
 
   private final PersistenceSettings settings;
   private final StreamStore store;
-  private final CurrentAof log;
+  private final CurrentAof aof;
   private final AofLifeCycle lifeCycle;
   private final ReplicationStream stream;
   private final ReplyGate gate;
@@ -48,7 +48,7 @@ final class LogDirectives {
     this.storage = storage;
     this.settings = settings;
     this.store = storage.store();
-    this.log = store.log();
+    this.aof = store.aof();
     this.lifeCycle = storage.lifeCycle();
     this.stream = store.stream();
     this.gate = storage.waits().replyGate();
@@ -80,7 +80,7 @@ final class LogDirectives {
     stream.segmentBytes(lifeCycle.segmentBytes());
     holdReplies();
     LogOptions options = lifeCycle.options();
-    SegmentedLog open = log.log();
+    SegmentedLog open = aof.current();
     if (open != null) {
       // Apply the options directly, in addition to sending the CONFIGURE event below. The AOF
       // writer may be waiting for disk space, and handles no events during that wait.

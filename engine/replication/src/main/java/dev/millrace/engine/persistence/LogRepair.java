@@ -94,7 +94,7 @@ final class LogRepair implements Periodic {
    * then being replaced.
    */
   private @Nullable SegmentedLog runningLog() {
-    SegmentedLog log = aof.log();
+    SegmentedLog log = aof.current();
     return log == null || log.isInMemory() || !aof.isWriting() ? null : log;
   }
 
@@ -139,7 +139,7 @@ final class LogRepair implements Periodic {
 
   /** Whether a restart would fail because of a missing or corrupt file. */
   boolean isNeeded() {
-    SegmentedLog log = aof.log();
+    SegmentedLog log = aof.current();
     return log != null && log.checks().needsRepair();
   }
 

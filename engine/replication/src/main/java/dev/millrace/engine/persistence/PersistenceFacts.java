@@ -22,7 +22,7 @@ final class PersistenceFacts implements PersistenceStatus {
   private final Bases bases;
   private final BaseRequests baseRequests;
   private final AofLifeCycle lifeCycle;
-  private final CurrentAof log;
+  private final CurrentAof aof;
   private final Supplier<DiskStatus> disk;
   private final BooleanSupplier replicasAwaitBase;
 
@@ -33,7 +33,7 @@ final class PersistenceFacts implements PersistenceStatus {
       BaseRequests baseRequests,
       AofLifeCycle lifeCycle,
       Bases bases,
-      CurrentAof log,
+      CurrentAof aof,
       Supplier<DiskStatus> disk,
       BooleanSupplier replicasAwaitBase) {
     this.settings = settings;
@@ -44,7 +44,7 @@ final class PersistenceFacts implements PersistenceStatus {
     this.bases = bases;
     this.baseRequests = baseRequests;
     this.lifeCycle = lifeCycle;
-    this.log = log;
+    this.aof = aof;
     this.disk = disk;
     this.replicasAwaitBase = replicasAwaitBase;
   }
@@ -164,7 +164,7 @@ final class PersistenceFacts implements PersistenceStatus {
     return AofSettings.replyPolicy(settings) != ReplyGate.Until.NOW
         && lifeCycle.isReadAtStart()
         && !lifeCycle.hasFailed()
-        && !log.require().checks().needsRepair()
+        && !aof.require().checks().needsRepair()
         && !dataset.keyspace.hasLocalWrites();
   }
 
@@ -175,7 +175,7 @@ final class PersistenceFacts implements PersistenceStatus {
 
   @Override
   public long baseBytes() {
-    return log.baseBytes();
+    return aof.baseBytes();
   }
 
   @Override

@@ -60,7 +60,7 @@ final class Rewrites implements Slice {
     peak.sample(store.position().offset(), nowMillis);
     RewritePolicy.Decision decision = RewritePolicy.Decision.NOT_DUE;
     if (mayStart()) {
-      SegmentedLog log = store.log().require();
+      SegmentedLog log = store.aof().require();
       RewriteFacts facts = factsOf(log);
       decision = RewritePolicy.decide(facts, peakOf(log));
       switch (decision) {
@@ -85,7 +85,7 @@ final class Rewrites implements Slice {
     if (!mayStart()) {
       return false;
     }
-    SegmentedLog log = store.log().require();
+    SegmentedLog log = store.aof().require();
     RewriteFacts facts = factsOf(log);
     if (rewritesAtSave < 0) {
       rewritesAtSave = requests.count();
@@ -107,7 +107,7 @@ final class Rewrites implements Slice {
     }
     if (Math.abs(offset - checkedOffset) >= store.backlog().blockBytes()) {
       checkedOffset = offset;
-      SegmentedLog log = store.log().log();
+      SegmentedLog log = store.aof().current();
       if (saves.isSavingOptionally()
           && !isShuttingDown.getAsBoolean()
           && log != null
@@ -116,7 +116,7 @@ final class Rewrites implements Slice {
         snapshots.cancel();
       }
       if (mayStart()) {
-        RewriteFacts facts = factsOf(store.log().require());
+        RewriteFacts facts = factsOf(store.aof().require());
         if (RewritePolicy.isDueForSpace(facts)) {
           start(RewritePolicy.Decision.START_FOR_SPACE, facts, nowMillis);
         }
@@ -130,7 +130,7 @@ final class Rewrites implements Slice {
         && !isShuttingDown.getAsBoolean()
         && requests.mayAddAutomatic()
         && !requests.isBaseQueued()
-        && !store.log().require().isInMemory();
+        && !store.aof().require().isInMemory();
   }
 
   private void start(RewritePolicy.Decision decision, RewriteFacts facts, long nowMillis) {
@@ -165,14 +165,14 @@ final class Rewrites implements Slice {
   }
 
   private RewriteFacts factsOf(SegmentedLog log) {
-    long baseBytes = store.log().baseBytes();
+    long baseBytes = store.aof().baseBytes();
     return new RewriteFacts(
         settings.autoAofRewritePercentage.value(),
         settings.autoAofRewriteMinSize.value(),
         settings.autoAofRewritePercentage.isDefault() && settings.autoAofRewriteMinSize.isDefault(),
         settings.autoAofRewritePostpone.value(),
         baseBytes,
-        store.log().bytesToRead(store.position().offset()) - baseBytes,
+        store.aof().bytesToRead(store.position().offset()) - baseBytes,
         bases.bytesDuringNewest(log),
         snapshots.datasetBytes(),
         log.retention().roomBytesAt(store.stream().offset()),

@@ -70,7 +70,7 @@ public final class Storage {
     store =
         new StreamStore(environment, bounds, config, core.condition(), offset -> requests.wake());
     DatasetPosition position = store.position();
-    CurrentAof aof = store.log();
+    CurrentAof aof = store.aof();
 
     dumps = new ForeignDumps(environment, config, directories, () -> abandonedMark().isLeft());
     RdbHeaders headers =
@@ -321,7 +321,7 @@ public final class Storage {
 
   /** Whether nothing waits for the running snapshot, and it is on course to end in time. */
   public boolean isSnapshotRoutine() {
-    SegmentedLog log = store.log().log();
+    SegmentedLog log = store.aof().current();
     return (bases.isInProgress() || saveRequests.saves().isSaving())
         && !saveRequests.isAwaited()
         && !baseRequests.isStartingForRestart()
@@ -415,7 +415,7 @@ public final class Storage {
             baseRequests,
             lifeCycle,
             bases,
-            store.log(),
+            store.aof(),
             waits::diskStatus,
             replicasAwaitBase);
     return new PersistenceInfo(

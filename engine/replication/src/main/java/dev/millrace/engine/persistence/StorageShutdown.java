@@ -157,9 +157,9 @@ public final class StorageShutdown implements StorageAtShutdown {
     executor.run(dumpWatch::tick);
     compression.close();
     while (executor.call(() -> lifeCycle.state().isChanging())) {
-      if (store.log().state().isWaiting()) {
+      if (store.aof().state().isWaiting()) {
         // Do not wait for disk space during shutdown.
-        store.log().abortSpaceWait();
+        store.aof().abortSpaceWait();
       }
       environment.sleep(TimeUnit.MILLISECONDS.toNanos(1));
     }

@@ -44,7 +44,7 @@ public final class StreamStore {
 
   private final Environment environment;
   private final Backlog backlog;
-  private final CurrentAof log;
+  private final CurrentAof aof;
   private final StreamRing<JournalControl> ring;
   private final Pace journalPace;
   private final ReplicationStream stream;
@@ -68,16 +68,16 @@ public final class StreamStore {
             bounds.backlogBytesMax());
     config.replication.replBacklogSize.onChange(
         () -> backlog.retain(config.replication.replBacklogSize.value()));
-    log = new CurrentAof(environment, backlog, whenDurable);
-    log.spareFiles(new ReplacedFiles(config.persistence::rdbFile));
+    aof = new CurrentAof(environment, backlog, whenDurable);
+    aof.spareFiles(new ReplacedFiles(config.persistence::rdbFile));
     ring =
         new StreamRing<>(
             environment,
             bounds.ringEvents(),
             (thread, event, failure) ->
                 LOG.error("thread {} failed while processing event {}", thread, event, failure));
-    journalPace = ring.addConsumer("journal", log);
-    journalPace.timeOutAfter(log::idleNanos);
+    journalPace = ring.addConsumer("journal", aof);
+    journalPace.timeOutAfter(aof::idleNanos);
     stream =
         new ReplicationStream(
             backlog,
@@ -95,8 +95,8 @@ public final class StreamStore {
     return backlog;
   }
 
-  public CurrentAof log() {
-    return log;
+  public CurrentAof aof() {
+    return aof;
   }
 
   public DatasetPosition position() {
@@ -166,7 +166,7 @@ public final class StreamStore {
 
   private void paceJournal() {
     long lingerNanos = repliesWait == ReplyGate.Until.DURABLE ? 0 : JOURNAL_LINGER_NANOS;
-    log.pacedBy(journalPace, Math.min(lingerNanos, replicasLingerNanos));
+    aof.pacedBy(journalPace, Math.min(lingerNanos, replicasLingerNanos));
   }
 
   /**
@@ -174,7 +174,7 @@ public final class StreamStore {
    * thread is woken, and reports its progress after each AOF write.
    */
   void awaitWrites(boolean awaited) {
-    log.notifyOfWrites(awaited);
+    aof.notifyOfWrites(awaited);
     if (awaited) {
       journalPace.wakeUp();
     }
@@ -193,9 +193,9 @@ public final class StreamStore {
       CompletableFuture<Boolean> result = new CompletableFuture<>();
       executor.accept(() -> result.complete(stream.isDrained()));
       drained = result;
-      if (log.state().isWaiting()) {
+      if (aof.state().isWaiting()) {
         // Do not wait for disk space during shutdown. The unwritten data is reported as lost.
-        log.abortSpaceWait();
+        aof.abortSpaceWait();
       }
       long seconds = TimeUnit.NANOSECONDS.toSeconds(environment.nanoTime() - startNanos);
       if (seconds >= warnedSeconds + WARN_EVERY_SECONDS) {
@@ -203,13 +203,13 @@ public final class StreamStore {
         LOG.warn("Waiting for the disk to write and fsync the AOF before exiting: {} s", seconds);
       }
       environment.sleep(TimeUnit.MILLISECONDS.toNanos(1));
-    } while (!drained.join() && log.state() != JournalState.FAILED);
+    } while (!drained.join() && aof.state() != JournalState.FAILED);
   }
 
   /** Stops the threads and releases memory and files. Call after the executor has stopped. */
   public void close() throws IOException {
     ring.close();
-    log.close();
+    aof.close();
     stream.close();
     backlog.close();
   }

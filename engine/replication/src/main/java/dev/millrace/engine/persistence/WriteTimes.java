@@ -62,7 +62,7 @@ public final class WriteTimes {
             new ArrayBlockingQueue<>(TASKS_MAX),
             task -> environment.newThread("millrace-times", task));
     this.stream = store.stream();
-    this.aof = store.log();
+    this.aof = store.aof();
     this.executor = executor;
     this.bursts = new WriteBursts(clock::wallMillis, clock, this::store);
   }
@@ -74,7 +74,7 @@ public final class WriteTimes {
 
   /** Records the current replication offset. Called at the end of every executor loop iteration. */
   public void observe() {
-    SegmentedLog log = aof.log();
+    SegmentedLog log = aof.current();
     long restorable = log == null ? -1 : log.oldestRestorableOffset();
     if (restartsSeen != stream.restarts()) {
       restartsSeen = stream.restarts();
@@ -115,7 +115,7 @@ public final class WriteTimes {
    */
   public void read(long offset, int countMax, Consumer<List<TimeMark>> listener) {
     observe();
-    SegmentedLog log = aof.log();
+    SegmentedLog log = aof.current();
     if (log == null
         || log.isInMemory()
         || !offer(() -> {
@@ -219,7 +219,7 @@ public final class WriteTimes {
   }
 
   private void update(Update update) {
-    SegmentedLog log = aof.log();
+    SegmentedLog log = aof.current();
     if (log != null && !log.isInMemory()) {
       // The queue is bounded (law L7). During a long disk stall, timestamps are dropped.
       offer(() -> {

@@ -155,7 +155,7 @@ final class AbsenceWatch {
   }
 
   private Outlook outlook(AbsentReplica replica, ResyncSources sources, long nowMillis) {
-    SegmentedLog log = replication.log().log();
+    SegmentedLog log = replication.aof().current();
     PromotableStockReplicas stock = replication.stockReplicas();
     // The AOF serves such a replica for seconds at most, so only the backlog counts for it.
     boolean isPromotable = stock.includes(replica, nowMillis);

@@ -33,19 +33,19 @@ final class BaseResumptions {
    */
   record Result(ResyncDecision decision, @Nullable BaseFile rest) {}
 
-  private final CurrentAof log;
+  private final CurrentAof aof;
   private final Supplier<@Nullable GrowingBase> growing;
   private final Supplier<ReplicationHistory> history;
   private final UnloadedBases unloaded;
   private final ReplicationCounters counters;
 
   BaseResumptions(
-      CurrentAof log,
+      CurrentAof aof,
       Supplier<@Nullable GrowingBase> growing,
       Supplier<ReplicationHistory> history,
       UnloadedBases unloaded,
       ReplicationCounters counters) {
-    this.log = log;
+    this.aof = aof;
     this.growing = growing;
     this.history = history;
     this.unloaded = unloaded;
@@ -103,10 +103,10 @@ final class BaseResumptions {
 
   /** The growing base if the part is from that, or else the complete base at the part's offset. */
   private @Nullable BaseFile pinned(BasePart part) {
-    if (!log.isRunning()) {
+    if (!aof.isRunning()) {
       return null;
     }
-    SegmentedLog open = log.require();
+    SegmentedLog open = aof.require();
     long offset = part.base().offset();
     GrowingBase next = growing.get();
     if (next != null

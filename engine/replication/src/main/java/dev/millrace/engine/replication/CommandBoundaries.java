@@ -55,9 +55,9 @@ final class CommandBoundaries {
       Replica replica,
       Connection connection,
       long offset,
-      CurrentAof log,
+      CurrentAof aof,
       Consumer<Boolean> onResult) {
-    SegmentedLog open = log.isRunning() ? log.require() : null;
+    SegmentedLog open = aof.isRunning() ? aof.require() : null;
     if (backlog.held().serves(offset)) {
       onResult.accept(isBoundaryInBacklog(offset));
     } else if (open != null && open.held().serves(offset)) {

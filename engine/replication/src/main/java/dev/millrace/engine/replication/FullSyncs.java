@@ -121,7 +121,7 @@ public final class FullSyncs implements Slice {
   private final Bases bases;
   private final MemorySyncs inMemory;
   private final Snapshots snapshots;
-  private final CurrentAof log;
+  private final CurrentAof aof;
   private final ReplicationStream stream;
   private final DatasetPosition position;
   private final AofLifeCycle lifeCycle;
@@ -155,7 +155,7 @@ public final class FullSyncs implements Slice {
     this.bases = bases;
     this.inMemory = inMemory;
     this.snapshots = snapshots;
-    this.log = store.log();
+    this.aof = store.aof();
     this.stream = store.stream();
     this.lifeCycle = lifeCycle;
     this.requests = requests;
@@ -169,7 +169,7 @@ public final class FullSyncs implements Slice {
    * helps to choose between a partial resync and a full sync.
    */
   public long datasetBytes() {
-    return log.baseBytes();
+    return aof.baseBytes();
   }
 
   Snapshots snapshots() {
@@ -181,7 +181,7 @@ public final class FullSyncs implements Slice {
   }
 
   private List<BaseInfo> bases() {
-    return log.isRunning() ? log.require().bases() : List.of();
+    return aof.isRunning() ? aof.require().bases() : List.of();
   }
 
   /**
@@ -189,7 +189,7 @@ public final class FullSyncs implements Slice {
    * holds its offset.
    */
   void ensureLog() {
-    if (!log.isRunning()) {
+    if (!aof.isRunning()) {
       requests.startForReplicas();
     }
   }
@@ -251,7 +251,7 @@ public final class FullSyncs implements Slice {
     if (queue.isEmpty() || (snapshots.isRunning() && !bases.isJoinable())) {
       return false;
     }
-    if (!log.isRunning()) {
+    if (!aof.isRunning()) {
       ensureLog();
       return false;
     }
@@ -260,9 +260,9 @@ public final class FullSyncs implements Slice {
     } else if (serveNewest(queue.getFirst().waiter, false)) {
       queue.removeFirst();
     } else if (mayTakeBase()) {
-      serveAnother(log.require(), nowMillis);
+      serveAnother(aof.require(), nowMillis);
     } else if (queue.getFirst().waiter.isRdbOnly()) {
-      serveWithoutBase(log.require());
+      serveWithoutBase(aof.require());
     }
     return false;
   }
@@ -355,19 +355,19 @@ public final class FullSyncs implements Slice {
   BaseSources basesAfter(long offset) {
     BaseInfo newest = sendableBase();
     boolean mayWrite =
-        log.isRunning()
-            && !log.require().isInMemory()
+        aof.isRunning()
+            && !aof.require().isInMemory()
             && stream.changesEnd() > offset
             && source == Source.NEW_BASE
             && !bases.lastFailed()
             && mayTakeBase()
             && !lifeCycle.isFailing()
-            && bases.isLikelyToFit(log.require());
+            && bases.isLikelyToFit(aof.require());
     return new BaseSources(
         newest == null ? BaseSources.NONE : newest.offset(),
         newest == null ? 0 : newest.bytes(),
-        mayWrite ? bases.likelyBytes(log.require()) : BaseSources.NONE,
-        log.environment().baseFirstSavingMin());
+        mayWrite ? bases.likelyBytes(aof.require()) : BaseSources.NONE,
+        aof.environment().baseFirstSavingMin());
   }
 
   /** The newest base, which the caller must close; null if it cannot be sent. */
@@ -377,8 +377,8 @@ public final class FullSyncs implements Slice {
   }
 
   private @Nullable BaseFile pin(BaseInfo base) {
-    Pin pin = log.require().pinForReader(base.offset());
-    return pin == null ? null : BaseFile.of(log.require(), base, pin);
+    Pin pin = aof.require().pinForReader(base.offset());
+    return pin == null ? null : BaseFile.of(aof.require(), base, pin);
   }
 
   private @Nullable BaseInfo sendableBase() {
@@ -388,7 +388,7 @@ public final class FullSyncs implements Slice {
     }
     // Do not reuse the AOF's base snapshot if the AOF needs repair. An AOF that is kept in memory
     // has no reusable snapshot either, because it frees each snapshot after sending it.
-    return log.require().isInMemory() || log.require().checks().needsRepair()
+    return aof.require().isInMemory() || aof.require().checks().needsRepair()
         ? null
         : all.getFirst();
   }
@@ -457,7 +457,7 @@ public final class FullSyncs implements Slice {
     public void snapshotAt(long offset) {
       // The replica will need all writes after the snapshot, so protect them from deletion now (law
       // L4). The pin is later passed to the transfer that sends the snapshot.
-      pin = log.require().pinForReader(offset);
+      pin = aof.require().pinForReader(offset);
       unsent.add(this);
       waiter.snapshotAt(offset, bases.databaseAt(offset));
     }
@@ -479,7 +479,7 @@ public final class FullSyncs implements Slice {
       if (isBeingSent) {
         waiter.completed(base.bytes() - (resumed == null ? 0 : resumed.position()));
       } else {
-        send(BaseFile.of(log.require(), base, kept));
+        send(BaseFile.of(aof.require(), base, kept));
       }
     }
 

@@ -47,7 +47,7 @@ public final class GapReaders {
 
   /** The offset from which the AOF will soon be held; {@link Long#MAX_VALUE} if none is due. */
   long expectedFrom() {
-    SegmentedLog log = aof.log();
+    SegmentedLog log = aof.current();
     return log != null
             && stream.isFollowing()
             && log.oldestOffset() < log.retention().firstOffset()

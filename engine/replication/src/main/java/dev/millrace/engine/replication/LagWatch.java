@@ -116,7 +116,7 @@ final class LagWatch {
     times.discardFrom(0);
     measuredFrom = replication.offset();
     long nowNanos = environment.nanoTime();
-    SegmentedLog log = replication.log().log();
+    SegmentedLog log = replication.aof().current();
     if (log != null) {
       for (SegmentInfo segment : log.segments()) {
         if (segment.sealed() && segment.range().end() <= measuredFrom) {
@@ -148,7 +148,7 @@ final class LagWatch {
   Lag of(Replica replica, long nowMillis) {
     long end = replication.offset();
     long bytes = lagBytes(replica);
-    SegmentedLog log = replication.log().log();
+    SegmentedLog log = replication.aof().current();
     // Compute how much more the replica may lag before it is disconnected. That happens only if the
     // AOF deletes data that has not been sent yet. So measure from the sent offset, not from the
     // acknowledged offset.

@@ -14,7 +14,7 @@ final class LogFilesReply {
 
   /** All offsets are replication offsets. Without an AOF, the file lists are empty. */
   static void write(ReplyWriter reply, ReplicaLinks replication) {
-    SegmentedLog log = replication.log().log();
+    SegmentedLog log = replication.aof().current();
     reply.map(FIELDS);
     field(reply, "offset", replication.offset());
     field(reply, "memory-from", replication.backlogRange().start());

@@ -19,21 +19,21 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplicaClaims {
   private final Replicas replicas;
-  private final CurrentAof log;
+  private final CurrentAof aof;
   private final LongSupplier graceMillis;
   private final UnloadedBases bases;
   private final GapReaders gapReaders;
 
   ReplicaClaims(
       Replicas replicas,
-      CurrentAof log,
+      CurrentAof aof,
       LongSupplier graceMillis,
       UnloadedBases bases,
       GapReaders gapReaders) {
     this.bases = bases;
     this.gapReaders = gapReaders;
     this.replicas = replicas;
-    this.log = log;
+    this.aof = aof;
     this.graceMillis = graceMillis;
   }
 
@@ -42,7 +42,7 @@ final class ReplicaClaims {
    * before the first {@link #update}.
    */
   void restore(long nowMillis) {
-    SegmentedLog open = log.log();
+    SegmentedLog open = aof.current();
     if (open != null) {
       bases.restore(open.retention().baseClaims().all(), nowMillis);
     }
@@ -57,7 +57,7 @@ final class ReplicaClaims {
   /** Updates AOF retention from the replicas' current offsets. */
   void update(long nowMillis) {
     replicas.absent().endGraces(nowMillis, graceMillis.getAsLong());
-    SegmentedLog open = log.log();
+    SegmentedLog open = aof.current();
     List<BaseClaim> onBases =
         bases.update(open == null ? List.of() : open.bases(), nowMillis, graceMillis.getAsLong());
     if (open == null) {
@@ -92,7 +92,7 @@ final class ReplicaClaims {
    * writes. Returns null if the replica has no grace period.
    */
   @Nullable Headroom graceOf(AbsentReplica replica, long end, long nowMillis) {
-    SegmentedLog open = log.log();
+    SegmentedLog open = aof.current();
     Grace grace = replicas.absent().graceOf(replica.address());
     if (open == null || grace == null) {
       return null;

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaFeeds {
   private final Backlog backlog;
   private final Feeder feeder;
-  private final CurrentAof log;
+  private final CurrentAof aof;
   private final TransferThreads threads;
   private final CommitOffset commit;
   private final long windowBytes;
@@ -32,7 +32,7 @@ final class ReplicaFeeds {
   ReplicaFeeds(
       Backlog backlog,
       Feeder feeder,
-      CurrentAof log,
+      CurrentAof aof,
       TransferThreads threads,
       CommitOffset commit,
       StreamBounds bounds) {
@@ -42,7 +42,7 @@ final class ReplicaFeeds {
     this.commit = commit;
     this.backlog = backlog;
     this.feeder = feeder;
-    this.log = log;
+    this.aof = aof;
     this.threads = threads;
   }
 
@@ -79,8 +79,8 @@ final class ReplicaFeeds {
     return feeder;
   }
 
-  CurrentAof log() {
-    return log;
+  CurrentAof aof() {
+    return aof;
   }
 
   TransferThreads threads() {

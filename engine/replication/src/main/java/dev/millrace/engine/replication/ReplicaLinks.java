@@ -83,12 +83,12 @@ public final class ReplicaLinks implements Periodic {
     this.durability = durability;
     this.stockReplicas = stockReplicas;
     this.unloadedBases = new UnloadedBases(replicas, stream::offset);
-    this.gapReaders = new GapReaders(feeds.log(), stream);
+    this.gapReaders = new GapReaders(feeds.aof(), stream);
     this.claims =
-        new ReplicaClaims(replicas, feeds.log(), settings::graceMillis, unloadedBases, gapReaders);
+        new ReplicaClaims(replicas, feeds.aof(), settings::graceMillis, unloadedBases, gapReaders);
     BaseResumptions resumptions =
         new BaseResumptions(
-            feeds.log(),
+            feeds.aof(),
             fullSyncs::growingBase,
             position::history,
             unloadedBases,
@@ -127,13 +127,13 @@ public final class ReplicaLinks implements Periodic {
   }
 
   /** The AOF and its journal. */
-  public CurrentAof log() {
-    return feeds.log();
+  public CurrentAof aof() {
+    return feeds.aof();
   }
 
   /** The AOF's segments; null if there are none. Any thread. */
   public @Nullable SegmentedLog segments() {
-    return log().log();
+    return aof().current();
   }
 
   public Replicas replicas() {
@@ -177,7 +177,7 @@ public final class ReplicaLinks implements Periodic {
    * commands.
    */
   void recordInLedger(JournalControl entry) {
-    if (!feeds.log().state().isWaiting() && stream.hasControlRoom()) {
+    if (!feeds.aof().state().isWaiting() && stream.hasControlRoom()) {
       stream.control(entry);
     }
   }

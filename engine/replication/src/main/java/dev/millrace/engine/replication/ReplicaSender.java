@@ -169,7 +169,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
    */
   void finishAt(long end) {
     if (finalOffset == Long.MAX_VALUE) {
-      finishingSinceNanos = feeds.log().environment().nanoTime();
+      finishingSinceNanos = feeds.aof().environment().nanoTime();
       finalOffset = sendLimit.applyAsLong(end);
     }
     streamGrew();
@@ -179,7 +179,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   void closeIfOverdue() {
     if (finalOffset != Long.MAX_VALUE
         && loop.state() != State.LIVE
-        && feeds.log().environment().nanoTime() - finishingSinceNanos >= FINISH_NANOS) {
+        && feeds.aof().environment().nanoTime() - finishingSinceNanos >= FINISH_NANOS) {
       close();
       connection.close();
     }
@@ -323,7 +323,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
    * {@link Pin} reports the deletion. Executor thread.
    */
   void failIfTrimmed() {
-    SegmentedLog log = feeds.log().log();
+    SegmentedLog log = feeds.aof().current();
     long offset = sentOffset;
     // Check whether the next backlog block is still available. The current block always is, because
     // this sender holds a reference to it.
@@ -360,7 +360,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
       failByDefect(defect);
     }
     // Pin the AOF now, so that this offset is not deleted before the transfer starts (law L3).
-    SegmentedLog open = feeds.log().log();
+    SegmentedLog open = feeds.aof().current();
     Pin pin = base != null ? base.file().pin() : open == null ? null : open.pinForReader(offset);
     if (open == null || pin == null) {
       fail(
@@ -415,7 +415,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   /** Whether the given AOF is still the server's current AOF. Any thread. */
   @Override
   public boolean isCurrentLog(SegmentedLog read) {
-    return feeds.log().log() == read;
+    return feeds.aof().current() == read;
   }
 
   /** Logs the reason and disconnects the replica. Any thread. */

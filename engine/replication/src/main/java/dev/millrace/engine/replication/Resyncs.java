@@ -156,7 +156,7 @@ final class Resyncs {
         psync.replica(),
         psync.connection(),
         psync.start(),
-        feeds.log(),
+        feeds.aof(),
         betweenCommands -> {
           if (clients.byId(client.id()) == client) {
             stream.publish();
@@ -409,7 +409,7 @@ final class Resyncs {
 
   /** The sources currently available for a resync. */
   ResyncSources sources() {
-    SegmentedLog log = feeds.log().isRunning() ? feeds.log().require() : null;
+    SegmentedLog log = feeds.aof().isRunning() ? feeds.aof().require() : null;
     return new ResyncSources(
         master.history(),
         stream.offset(),

@@ -58,7 +58,7 @@ final class SegmentRequests {
 
   /** Replies with the segment that leads up to {@code end}. */
   void describe(Call call, long end) {
-    SegmentedLog log = feeds.log().log();
+    SegmentedLog log = feeds.aof().current();
     SegmentOffer offer = log == null ? null : log.offerBefore(end);
     call.reply().simple(offer == null ? SegmentProtocol.NONE : SegmentProtocol.text(offer));
   }
@@ -75,10 +75,10 @@ final class SegmentRequests {
             ? new LinkCompression(LinkCompression.BaseFormat.FRAMES, feeds.counters())
             : null;
     Connection connection = idleConnection(call);
-    SegmentedLog log = feeds.log().log();
+    SegmentedLog log = feeds.aof().current();
     long sharedEnd = id == null ? -1 : history.get().validUpTo(id);
     SegmentExport export =
-        log != null && end <= sharedEnd && !feeds.log().state().isTerminal()
+        log != null && end <= sharedEnd && !feeds.aof().state().isTerminal()
             ? log.openExport(from, end)
             : null;
     if (log == null || export == null) {

@@ -60,7 +60,7 @@ public final class Serving implements AutoCloseable {
     Pace pace = store.addConsumer("feeder", feeder);
     feeder.pacedBy(pace);
     store
-        .log()
+        .aof()
         .afterWrite(() -> {
           feeder.feed();
           order.advanced();
@@ -93,7 +93,7 @@ public final class Serving implements AutoCloseable {
         new ReplicaLinks(
             store,
             new ReplicaFeeds(
-                store.backlog(), feeder, store.log(), transfers, core.commit(), storage.bounds()),
+                store.backlog(), feeder, store.aof(), transfers, core.commit(), storage.bounds()),
             core.clients(),
             fullSyncs,
             core.requests(),

@@ -43,7 +43,7 @@ final class ExecutorThread {
     Environment environment = store.environment();
     long startNanos = environment.nanoTime();
     while (!store.stream().isDrained()) {
-      if (store.log().state().isWaiting()
+      if (store.aof().state().isWaiting()
           || environment.nanoTime() - startNanos > LAST_WRITE_NANOS_MAX) {
         LOG.error("The end of the AOF could not be written: acknowledged writes may be lost");
         return;

@@ -51,7 +51,7 @@ final class LogReload {
    */
   void begin(Consumer<@Nullable String> ended) {
     StreamStore store = storage.store();
-    SegmentedLog open = store.log().log();
+    SegmentedLog open = store.aof().current();
     if (open == null || !storage.lifeCycle().isForRestart()) {
       // Load the AOF only after the DEBUG LOADAOF handler has returned. Replaying commands now
       // would overwrite the state of that call.

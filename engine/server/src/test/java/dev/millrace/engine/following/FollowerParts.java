@@ -134,7 +134,7 @@ public final class FollowerParts implements AutoCloseable {
             applier,
             new StreamIntake(stream, () -> {}),
             offset -> {
-              reread = new LogReread(store.log(), rereadPipe(), offset);
+              reread = new LogReread(store.aof(), rereadPipe(), offset);
               return reread;
             },
             new ApplyLimitFile(

@@ -70,7 +70,7 @@ class LaggingReplicaTest {
    * has. AOF writes stall until the caller closes the returned snapshot.
    */
   private BaseDraft simulateFullDisk() throws IOException {
-    SegmentedLog log = Objects.requireNonNull(context.get()).replication().log().require();
+    SegmentedLog log = Objects.requireNonNull(context.get()).replication().aof().require();
     return log.drafts().newBase(log.writtenOffset(), Long.MAX_VALUE / 2);
   }
 

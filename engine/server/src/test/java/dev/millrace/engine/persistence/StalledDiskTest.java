@@ -56,7 +56,7 @@ class StalledDiskTest {
    * has. AOF writes stall until the returned snapshot is closed.
    */
   private BaseDraft stall() throws IOException {
-    SegmentedLog log = Objects.requireNonNull(context.get()).replication().log().require();
+    SegmentedLog log = Objects.requireNonNull(context.get()).replication().aof().require();
     return closedLater(log.drafts().newBase(log.writtenOffset(), Long.MAX_VALUE / 2));
   }
 

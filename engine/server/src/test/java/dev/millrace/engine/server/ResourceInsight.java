@@ -85,7 +85,7 @@ public final class ResourceInsight {
 
   /** The pins of the current AOF. */
   public Stream<Pin> pins() {
-    SegmentedLog log = subsystems.storage().store().log().log();
+    SegmentedLog log = subsystems.storage().store().aof().current();
     if (log == null) {
       return Stream.empty();
     }
@@ -122,7 +122,7 @@ public final class ResourceInsight {
   }
 
   private @Nullable Journal runningJournal() {
-    Journal journal = subsystems.storage().store().log().journal();
+    Journal journal = subsystems.storage().store().aof().journal();
     return journal == null || journal.state().isTerminal() ? null : journal;
   }
 }

@@ -120,7 +120,7 @@ final class PrefixScan {
         }
         // Stop if a full sync, rollback or repair is replacing the AOF. That operation cannot
         // proceed until this scan ends.
-        if (aof.log() != log || aof.state().isTerminal() || source.remainingBytes() == 0) {
+        if (aof.current() != log || aof.state().isTerminal() || source.remainingBytes() == 0) {
           throw new IOException("it is being replaced");
         }
         SegmentPiece piece = source.next(Math.min(CHUNK_BYTES, to - source.offset()));

@@ -54,7 +54,7 @@ final class WriteRoutes implements AutoCloseable {
   WriteRoutes(PluginContext server, BooleanSupplier showsKeyNames) {
     this.server = server;
     this.showsKeyNames = showsKeyNames;
-    this.currentAof = server.replication().log();
+    this.currentAof = server.replication().aof();
   }
 
   /** Serves {@code /writes}. Concurrent requests share one disk read (law L7). */
@@ -126,7 +126,7 @@ final class WriteRoutes implements AutoCloseable {
   }
 
   private CompletableFuture<Response> read(AofQuery query) {
-    SegmentedLog aof = currentAof.log();
+    SegmentedLog aof = currentAof.current();
     if (aof == null || aof.isInMemory()) {
       return completedFuture(Response.line(SERVICE_UNAVAILABLE, "There is no AOF on disk"));
     }

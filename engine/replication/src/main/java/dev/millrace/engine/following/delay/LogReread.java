@@ -28,7 +28,7 @@ public final class LogReread implements AutoCloseable {
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Environment environment;
-  private final CurrentAof log;
+  private final CurrentAof aof;
   private final StreamPipe pipe;
   private final ByteBuffer chunk = ByteBuffer.allocate(MasterLink.CHUNK_BYTES);
   private volatile long readOffset;
@@ -38,9 +38,9 @@ public final class LogReread implements AutoCloseable {
   private volatile boolean exited;
 
   /** Creates a reader at {@code offset}. Nothing is read until {@link #start}. */
-  public LogReread(CurrentAof log, StreamPipe pipe, long offset) {
-    this.environment = log.environment();
-    this.log = log;
+  public LogReread(CurrentAof aof, StreamPipe pipe, long offset) {
+    this.environment = aof.environment();
+    this.aof = aof;
     this.pipe = pipe;
     this.readOffset = offset;
     this.end = offset;
@@ -83,7 +83,7 @@ public final class LogReread implements AutoCloseable {
   }
 
   private SegmentSource open(long at) throws IOException {
-    SegmentedLog current = log.log();
+    SegmentedLog current = aof.current();
     SegmentSource source = current == null ? null : current.openTransfer(at);
     if (source == null) {
       throw new IOException("the offset is not in the AOF");
@@ -134,7 +134,7 @@ public final class LogReread implements AutoCloseable {
 
   /** Whether a segment begins at {@code offset}. */
   boolean isSegmentStart(long offset) {
-    SegmentedLog current = log.log();
+    SegmentedLog current = aof.current();
     return current != null
         && current.segments().stream().anyMatch(one -> one.range().start() == offset);
   }

@@ -136,7 +136,7 @@ public final class BaseFirst implements Periodic {
   }
 
   BaseFirstTerms terms() {
-    LogRetention retention = storage.store().log().require().retention();
+    LogRetention retention = storage.store().aof().require().retention();
     boolean hasReaders = retention.isFollowed() || replicas.anyNeedsStream();
     return new BaseFirstTerms(
         obstacles.config().replication.replSkipReplay.value() == SkipReplay.ALWAYS,
@@ -292,7 +292,7 @@ public final class BaseFirst implements Periodic {
   }
 
   private List<OffsetRange> gaps() {
-    SegmentedLog log = storage.store().log().log();
+    SegmentedLog log = storage.store().aof().current();
     return log == null ? List.of() : log.gaps();
   }
 
@@ -304,7 +304,7 @@ public final class BaseFirst implements Periodic {
     if (next == state) {
       return;
     }
-    SegmentedLog log = storage.store().log().log();
+    SegmentedLog log = storage.store().aof().current();
     if (next == BaseFirstState.FETCHING) {
       LOG.info(
           "Fetching the {} that this replica has missed, behind the live stream",

@@ -168,10 +168,10 @@ public final class HistoryFetch implements Periodic {
   }
 
   private boolean isLogUsable() {
-    CurrentAof aof = storage.store().log();
+    CurrentAof aof = storage.store().aof();
     return aof.isWriting()
         && storage.lifeCycle().isReadAtStart()
-        && storage.lifeCycle().isCurrent(aof.log())
+        && storage.lifeCycle().isCurrent(aof.current())
         && aof.baseBytes() > 0;
   }
 
@@ -185,7 +185,7 @@ public final class HistoryFetch implements Periodic {
   }
 
   private void start(long from, long nowMillis) {
-    SegmentedLog log = storage.store().log().require();
+    SegmentedLog log = storage.store().aof().require();
     fetcherLink = connection();
     fetcherMaster = link.get();
     receivedBytes = 0;

@@ -90,7 +90,7 @@ public final class LagReturn implements Periodic {
   private boolean isDue(MasterLink open) {
     DataAge age = server.condition().age();
     ReplicationSettings directives = server.config().replication;
-    long baseBytes = server.storage().store().log().baseBytes();
+    long baseBytes = server.storage().store().aof().baseBytes();
     return age.lagBytes() >= LAG_FACTOR * Math.max(environment().baseFirstSavingMin(), baseBytes)
         && age.lagMillis() >= CatchUp.CAUGHT_UP_MILLIS
         && open.isConnected()

@@ -215,7 +215,7 @@ public final class DatasetSwitch {
     private Step leaveOldLog() throws IOException, InterruptedException {
       // The server may have started another AOF before this dataset switch began. Continue only if
       // the current AOF is the one that we planned to replace.
-      if (aof.log() == log.oldLog()
+      if (aof.current() == log.oldLog()
           && log.canReplace(change().isFormerComplete())
           && executor.call(() -> liveDataset.markDiverged(link, log.keepsOldFiles()))) {
         return Step.AWAIT_READERS;

@@ -82,7 +82,7 @@ public final class EarlyBase implements RacingLoad {
               new MasterLink.Position(baseFirst.history().psyncId(offset), offset, false),
               options,
               partialBase,
-              storage.store().log().require(),
+              storage.store().aof().require(),
               links);
       download.start();
     }
@@ -155,7 +155,7 @@ public final class EarlyBase implements RacingLoad {
    */
   private void continueAof(EarlyDownload.Arrived base, ReplicationHistory history, int database)
       throws IOException, InterruptedException {
-    SegmentedLog log = storage.store().log().require();
+    SegmentedLog log = storage.store().aof().require();
     AofLifeCycle.Change change = storage.lifeCycle().beginSwitch();
     if (change == null) {
       throw new IOException("the AOF is being replaced");

@@ -75,7 +75,7 @@ public final class FormerDataset {
     this.keyspace = keyspace;
     this.position = storage.store().position();
     this.stream = storage.store().stream();
-    this.aof = storage.store().log();
+    this.aof = storage.store().aof();
     this.files = storage.replacedDatasets();
     this.space = space;
     this.masterCheck = masterCheck;
@@ -100,7 +100,7 @@ public final class FormerDataset {
   private Local local() {
     return new Local(
         new LostDataRule.Dataset(position.history(), stream.offset(), keyspace.size()),
-        new StreamTail(stream.writesEnd(), aof.log()),
+        new StreamTail(stream.writesEnd(), aof.current()),
         // With voters, writes that the leader lacks were never acknowledged.
         keyspace.size() > 0 && !config.consensus.isOn() && !masterCheck.areKeysOfAnotherMaster());
   }

@@ -127,6 +127,6 @@ public final class FullSyncStarter {
         keyspace.size(),
         keyspace.evictionPolicy(),
         liveDataset.belongsToHistory(offer.id()),
-        aof.log());
+        aof.current());
   }
 }

@@ -64,7 +64,7 @@ public final class PartialBaseKeeper implements AutoCloseable {
    * master link starts.
    */
   public void restore() {
-    SegmentedLog log = aof.log();
+    SegmentedLog log = aof.current();
     try {
       PartialBase found = log == null ? null : PartialBase.findIn(log.drafts());
       retained = found == null ? null : new Retained(found, log);
@@ -206,7 +206,7 @@ public final class PartialBaseKeeper implements AutoCloseable {
       return;
     }
     boolean isUnwanted =
-        !isReplica || held.log != aof.log() || aof.state() == JournalState.DISK_FULL;
+        !isReplica || held.log != aof.current() || aof.state() == JournalState.DISK_FULL;
     if (isUnwanted && fileLock.tryAcquire()) {
       thread.run(
           () -> {

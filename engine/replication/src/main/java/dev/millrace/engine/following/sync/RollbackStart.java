@@ -68,7 +68,7 @@ public final class RollbackStart {
   State captureState() {
     String refusal = refusal();
     return new State(
-        refusal.isEmpty() ? aof.log() : null,
+        refusal.isEmpty() ? aof.current() : null,
         refusal,
         replication.history(),
         replication.offset(),

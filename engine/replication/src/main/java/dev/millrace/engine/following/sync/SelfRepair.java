@@ -109,7 +109,7 @@ public final class SelfRepair implements Periodic {
   }
 
   private boolean isNeeded() {
-    SegmentedLog log = aof.log();
+    SegmentedLog log = aof.current();
     return condition.lacksWrite() || (log != null && log.checks().doubts() > 0);
   }
 

@@ -36,7 +36,7 @@ public final class SyncSpace {
   private volatile @Nullable Shortage shortage;
 
   public SyncSpace(Storage storage, ReplacedFiles saved, ExecutorCalls executor) {
-    this.aof = storage.store().log();
+    this.aof = storage.store().aof();
     this.requests = storage.baseRequests();
     this.saved = saved;
     this.executor = executor;
@@ -114,7 +114,7 @@ public final class SyncSpace {
   }
 
   private @Nullable SegmentedLog aofOnDisk() {
-    SegmentedLog log = aof.log();
+    SegmentedLog log = aof.current();
     return log == null || log.isInMemory() ? null : log;
   }
 }

@@ -43,13 +43,13 @@ class FullSyncMemoryTest extends SwitchFixture {
             executor,
             liveDataset,
             parts.dataset.keyspace,
-            parts.store.log(),
+            parts.store.aof(),
             switching,
             new BaseInstalls(
                 new LostMaster(parts.clients, parts.dataset.keyspace, parts.store, () -> 0),
                 parts.newBaseFirst()),
             new PartialBaseKeeper(
-                parts.store.log(),
+                parts.store.aof(),
                 () -> directory,
                 new BackgroundThread(parts.core.jobs(), executor::submit)),
             new SecondDatasetRoom(() -> available));

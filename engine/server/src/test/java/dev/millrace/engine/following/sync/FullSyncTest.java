@@ -40,13 +40,13 @@ class FullSyncTest extends SwitchFixture {
             executor,
             liveDataset,
             parts.dataset.keyspace,
-            parts.store.log(),
+            parts.store.aof(),
             switching,
             new BaseInstalls(
                 new LostMaster(parts.clients, parts.dataset.keyspace, parts.store, () -> 0),
                 parts.newBaseFirst()),
             new PartialBaseKeeper(
-                parts.store.log(),
+                parts.store.aof(),
                 () -> directory,
                 new BackgroundThread(parts.core.jobs(), executor::submit)),
             new SecondDatasetRoom(() -> Long.MAX_VALUE));
@@ -91,7 +91,7 @@ class FullSyncTest extends SwitchFixture {
     CompletableFuture<Void> copy = receive();
     roundsUntil(() -> inUseChecks > 2);
     assertThat(lifeCycle.isCurrent(log)).isTrue();
-    assertThat(parts.store.log().state()).isEqualTo(JournalState.RUNNING);
+    assertThat(parts.store.aof().state()).isEqualTo(JournalState.RUNNING);
     assertThat(log.bases()).isEmpty();
 
     isLogInUse = false;
@@ -175,7 +175,7 @@ class FullSyncTest extends SwitchFixture {
     String next = new SegmentName(parts.stream.offset()).fileName();
     Files.createDirectory(directory.resolve("appendonlydir").resolve(next));
     parts.stream.roll();
-    await().until(() -> parts.store.log().state() == JournalState.FAILED);
+    await().until(() -> parts.store.aof().state() == JournalState.FAILED);
     isLogInUse = false;
     finish(copy);
     assertThat(copy).isCompleted();

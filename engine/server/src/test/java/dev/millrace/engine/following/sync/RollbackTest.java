@@ -73,7 +73,7 @@ class RollbackTest extends SwitchFixture {
         new RollbackStart(
             parts.config,
             lifeCycle,
-            parts.store.log(),
+            parts.store.aof(),
             parts.replication,
             parts.condition,
             parts.dataset.keyspace,
@@ -86,7 +86,7 @@ class RollbackTest extends SwitchFixture {
             start,
             liveDataset,
             switching,
-            parts.store.log(),
+            parts.store.aof(),
             progress,
             new SecondDatasetRoom(() -> availableBytes));
     return new Rejoin(executor, this::history, rollback);

@@ -97,7 +97,7 @@ abstract class SwitchFixture {
             this::isLogInUse,
             parts.replication,
             () -> parts.nowMillis);
-    switching = new DatasetSwitch(executor, liveDataset, parts.store.log());
+    switching = new DatasetSwitch(executor, liveDataset, parts.store.aof());
   }
 
   @AfterEach

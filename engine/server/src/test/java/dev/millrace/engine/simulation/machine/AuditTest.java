@@ -26,7 +26,7 @@ class AuditTest {
     StreamStore store = new Insight(node.server().orElseThrow()).storage().store();
     var _ = store.backlog().hold(0);
     var _ = store.backlog().openReader(0);
-    var _ = store.log().require().pin(0);
+    var _ = store.aof().require().pin(0);
     var _ = FileChannel.open(node.files.getPath("/data/appendonlydir/appendonly.aof.manifest"));
   }
 

@@ -101,7 +101,7 @@ final class CrashSafeReads {
     }
     lastRead = null;
     unwritten.clear();
-    server.afterRound(() -> roundEnded(stream, server.storage().store().log().log()));
+    server.afterRound(() -> roundEnded(stream, server.storage().store().aof().current()));
   }
 
   private void roundEnded(ReplicationStream stream, @Nullable SegmentedLog log) {

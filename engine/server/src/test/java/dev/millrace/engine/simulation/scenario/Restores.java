@@ -146,7 +146,7 @@ public final class Restores {
     }
 
     void roundEnded(Insight server) {
-      SegmentedLog log = server.storage().store().log().log();
+      SegmentedLog log = server.storage().store().aof().current();
       if (log == null
           || log.writtenOffset() == 0
           || member.events.isOngoing(Event.NO_AOF, Event.REPLACEMENT)

@@ -290,7 +290,7 @@ final class Watcher {
             "distrusts its dataset without a full sync, a rollback or a promotion");
       }
       String id = position.history().id().hex();
-      SegmentedLog log = server.storage().store().log().log();
+      SegmentedLog log = server.storage().store().aof().current();
       last =
           new LastRound(
               world.nanos(),
