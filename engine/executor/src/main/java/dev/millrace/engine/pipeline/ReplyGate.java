@@ -29,13 +29,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 public final class ReplyGate {
-  /** The local durability that a reply waits for. */
-  public enum Until {
-    NOW,
-    WRITTEN,
-    DURABLE
-  }
-
   private static final class Held {
     long offset = Long.MIN_VALUE;
     long ownWrite;
@@ -66,7 +59,7 @@ public final class ReplyGate {
   private final CommitOffset commit;
   private final ArrayDeque<Held> held = new ArrayDeque<>();
   private final ArrayDeque<Held> spare = new ArrayDeque<>();
-  private Until until = Until.NOW;
+  private boolean awaitsFsync;
 
   /**
    * Creates a gate that initially does not wait for the disk.
@@ -82,11 +75,11 @@ public final class ReplyGate {
   }
 
   /**
-   * Sets how durable a write must be before its reply is sent. The new setting also applies to
+   * Sets whether a write must be fsynced before its reply is sent. The new setting also applies to
    * replies that are already held.
    */
-  public void holdUntil(Until value) {
-    until = value;
+  public void awaitFsync(boolean value) {
+    awaitsFsync = value;
     release();
   }
 
@@ -189,12 +182,9 @@ public final class ReplyGate {
     if (commit.isSynchronous()) {
       return !sawData || commit.allowsReply(offset);
     }
-    return switch (until) {
-      case NOW, WRITTEN -> true;
-      case DURABLE ->
-          !(sawData || client.isSubscriber() || client.isMonitor())
-              || offset <= durableOffset.getAsLong();
-    };
+    return !awaitsFsync
+        || !(sawData || client.isSubscriber() || client.isMonitor())
+        || offset <= durableOffset.getAsLong();
   }
 
   /** Sends held replies in order, and stops at the first one that must still wait. */
@@ -238,10 +228,7 @@ public final class ReplyGate {
     if (commit.isSynchronous()) {
       return commit.releasable();
     }
-    return switch (until) {
-      case NOW, WRITTEN -> Long.MAX_VALUE;
-      case DURABLE -> durableOffset.getAsLong();
-    };
+    return awaitsFsync ? durableOffset.getAsLong() : Long.MAX_VALUE;
   }
 
   /**

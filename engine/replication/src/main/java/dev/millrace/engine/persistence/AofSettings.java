@@ -8,7 +8,6 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.NumberDirective;
 import dev.millrace.engine.config.PersistenceSettings;
-import dev.millrace.engine.pipeline.ReplyGate;
 import dev.millrace.engine.recovery.UnitScanner;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,15 +33,9 @@ public final class AofSettings {
     };
   }
 
-  /**
-   * Returns when the reply to a write may be sent: at once, after the AOF write, or after the
-   * fsync.
-   */
-  static ReplyGate.Until replyPolicy(PersistenceSettings settings) {
-    if (fsync(settings) == FsyncPolicy.ALWAYS) {
-      return ReplyGate.Until.DURABLE;
-    }
-    return settings.writesBeforeReply() ? ReplyGate.Until.WRITTEN : ReplyGate.Until.NOW;
+  /** Whether the reply to a write waits for the fsync. */
+  static boolean repliesAwaitFsync(PersistenceSettings settings) {
+    return fsync(settings) == FsyncPolicy.ALWAYS;
   }
 
   /** The current write and retention options of the AOF. */

@@ -1,7 +1,7 @@
 package dev.millrace.engine.persistence;
 
+import dev.millrace.engine.config.PersistenceSettings;
 import dev.millrace.engine.pipeline.CommitOffset;
-import dev.millrace.engine.pipeline.ReplyGate;
 
 /**
  * Tells {@link DiskPressure} how far AOF writes lag behind the replication stream.
@@ -9,7 +9,11 @@ import dev.millrace.engine.pipeline.ReplyGate;
  * <p>Owned by: executor thread.
  */
 record JournalProgress(
-    StreamStore store, AofLifeCycle lifeCycle, Snapshots snapshots, CommitOffset commit)
+    PersistenceSettings settings,
+    StreamStore store,
+    AofLifeCycle lifeCycle,
+    Snapshots snapshots,
+    CommitOffset commit)
     implements DiskPressure.Progress {
   @Override
   public long appendedOffset() {
@@ -28,7 +32,8 @@ record JournalProgress(
 
   @Override
   public boolean repliesPaceWriters() {
-    return store.repliesWait() == ReplyGate.Until.WRITTEN
+    return settings.writesBeforeReply()
+        && !AofSettings.repliesAwaitFsync(settings)
         && !commit.isSynchronous()
         && !lifeCycle.isHeldUpByBase();
   }

@@ -71,9 +71,9 @@ final class LogDirectives {
   }
 
   private void holdReplies() {
-    ReplyGate.Until until = AofSettings.replyPolicy(settings);
-    store.repliesWait(until);
-    gate.holdUntil(until);
+    boolean awaitsFsync = AofSettings.repliesAwaitFsync(settings);
+    store.repliesAwaitFsync(awaitsFsync);
+    gate.awaitFsync(awaitsFsync);
   }
 
   private void configure() {

@@ -4,7 +4,6 @@ import dev.millrace.engine.admin.info.DiskStatus;
 import dev.millrace.engine.admin.info.PersistenceStatus;
 import dev.millrace.engine.config.PersistenceSettings;
 import dev.millrace.engine.core.Dataset;
-import dev.millrace.engine.pipeline.ReplyGate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -161,7 +160,7 @@ final class PersistenceFacts implements PersistenceStatus {
 
   @Override
   public boolean isCrashSafe() {
-    return AofSettings.replyPolicy(settings) != ReplyGate.Until.NOW
+    return (AofSettings.repliesAwaitFsync(settings) || settings.writesBeforeReply())
         && lifeCycle.isReadAtStart()
         && !lifeCycle.hasFailed()
         && !aof.require().checks().needsRepair()

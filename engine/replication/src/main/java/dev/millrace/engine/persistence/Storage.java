@@ -131,7 +131,8 @@ public final class Storage {
 
     DiskPressure pressure =
         new DiskPressure(
-            new JournalProgress(store, lifeCycle, snapshots, core.commit()), environment::nanoTime);
+            new JournalProgress(config.persistence, store, lifeCycle, snapshots, core.commit()),
+            environment::nanoTime);
     catchUp = new CatchUp(core.condition().age(), environment::nanoTime, bounds.blockBytes());
     rewrites = newRewrites();
     catchUpPressure = new CatchUpPressure(store, snapshots, rewrites);

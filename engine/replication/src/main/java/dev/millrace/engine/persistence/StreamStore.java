@@ -14,7 +14,6 @@ import dev.millrace.backlog.StreamRing;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.pipeline.ReplicationStream;
-import dev.millrace.engine.pipeline.ReplyGate;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -49,7 +48,7 @@ public final class StreamStore {
   private final Pace journalPace;
   private final ReplicationStream stream;
   private final DatasetPosition position;
-  private ReplyGate.Until repliesWait = ReplyGate.Until.NOW;
+  private boolean repliesAwaitFsync;
   private long replicasLingerNanos = Long.MAX_VALUE;
 
   /** Creates an empty replication stream at offset 0. Starts no thread. */
@@ -131,21 +130,14 @@ public final class StreamStore {
     backlog.handOver();
   }
 
-  /**
-   * Sets how durable a write must be before its reply is sent. This also determines how promptly
-   * the journal writes.
-   */
-  void repliesWait(ReplyGate.Until until) {
-    repliesWait = until;
+  /** Sets whether replies wait for the fsync. If so, the journal writes without delay. */
+  void repliesAwaitFsync(boolean value) {
+    repliesAwaitFsync = value;
     paceJournal();
   }
 
   Pace journalPace() {
     return journalPace;
-  }
-
-  ReplyGate.Until repliesWait() {
-    return repliesWait;
   }
 
   /**
@@ -165,7 +157,7 @@ public final class StreamStore {
   }
 
   private void paceJournal() {
-    long lingerNanos = repliesWait == ReplyGate.Until.DURABLE ? 0 : JOURNAL_LINGER_NANOS;
+    long lingerNanos = repliesAwaitFsync ? 0 : JOURNAL_LINGER_NANOS;
     aof.pacedBy(journalPace, Math.min(lingerNanos, replicasLingerNanos));
   }
 
