@@ -5,6 +5,7 @@ import dev.millrace.aof.ledger.RetentionLimit;
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncPolicy;
 import dev.millrace.aof.resync.ResyncSources;
+import dev.millrace.engine.admin.info.InfoText;
 import dev.millrace.engine.admin.info.InfoWriter;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -185,7 +186,7 @@ final class AbsenceWatch {
           "Absent replica {} can no longer resume and will need a full sync: it has missed {} ({}).{}",
           replica.address().text(),
           InfoWriter.human(outlook.missedBytes()),
-          MillraceCommand.label(outlook.rule()),
+          InfoText.label(outlook.rule()),
           advice(replica, outlook, sources));
     } else if (replica.reported() == Outlook.State.RESUMABLE) {
       LOG.warn(
@@ -248,7 +249,7 @@ final class AbsenceWatch {
               ",",
               "ip=" + replica.address().host(),
               "port=" + replica.address().port(),
-              "state=" + MillraceCommand.label(outlook.state()),
+              "state=" + InfoText.label(outlook.state()),
               "offset=" + replica.offset(),
               "absent_seconds=" + Math.max(0, nowMillis - replica.sinceMillis()) / SECOND_MILLIS,
               "missed_bytes=" + outlook.missedBytes(),

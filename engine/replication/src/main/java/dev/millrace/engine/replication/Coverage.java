@@ -5,6 +5,7 @@ import dev.millrace.aof.resync.ResyncPolicy;
 import dev.millrace.aof.resync.ResyncRequest;
 import dev.millrace.aof.resync.ResyncSources;
 import dev.millrace.backlog.OffsetRange;
+import dev.millrace.engine.admin.info.InfoText;
 import dev.millrace.engine.admin.info.InfoWriter;
 import java.util.List;
 
@@ -104,6 +105,6 @@ public record Coverage(Verdict verdict, long fetchFrom, long fetchBytes, String 
   public void write(InfoWriter out, FetchState state) {
     out.field("log_covers_replicas", verdict.number);
     out.field("log_fetch_bytes", fetchBytes);
-    out.field("log_fetch_state", MillraceCommand.label(state));
+    out.field("log_fetch_state", InfoText.label(state));
   }
 }

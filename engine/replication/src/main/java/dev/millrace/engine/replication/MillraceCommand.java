@@ -10,6 +10,7 @@ import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncEnd;
 import dev.millrace.backlog.OffsetRange;
 import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.engine.admin.info.InfoText;
 import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Clients;
@@ -24,7 +25,6 @@ import dev.millrace.engine.persistence.DigestsAtOffset;
 import dev.millrace.engine.persistence.WriteTimes;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.Iterator;
-import java.util.Locale;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -279,9 +279,9 @@ public final class MillraceCommand implements CommandGroup {
     reply.bulk("log");
     range(reply, decision.log());
     reply.bulk("outcome");
-    reply.bulk(label(decision.outcome()));
+    reply.bulk(InfoText.label(decision.outcome()));
     reply.bulk("rule");
-    reply.bulk(label(decision.rule()));
+    reply.bulk(InfoText.label(decision.rule()));
     reply.bulk("setting");
     reply.bulk(decision.setting());
     reply.bulk("bytes");
@@ -304,19 +304,14 @@ public final class MillraceCommand implements CommandGroup {
     }
   }
 
-  /** An enum constant in lower case with hyphens, such as {@code from-log}. */
-  static String label(Enum<?> value) {
-    return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
-  }
-
   /** Summarizes a resync in one line, for INFO. */
   public static String summary(ResyncAudit.Entry entry) {
     ResyncDecision decision = entry.decision();
     ResyncEnd end = entry.end();
     return "outcome="
-        + label(decision.outcome())
+        + InfoText.label(decision.outcome())
         + ",rule="
-        + label(decision.rule())
+        + InfoText.label(decision.rule())
         + ",setting="
         + decision.setting()
         + ",state="

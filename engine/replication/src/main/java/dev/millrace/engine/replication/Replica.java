@@ -4,11 +4,11 @@ import dev.millrace.aof.resync.BaseFirstTerms;
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.transfer.BaseFile;
 import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.admin.info.InfoText;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.net.Connection;
 import java.util.Objects;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,8 +83,6 @@ public final class Replica {
     SUPERSEDED
   }
 
-  private static final Pattern UNPRINTABLE = Pattern.compile("[^!-~]|[,=]");
-
   private final Client client;
   private final ReplicaOptions options = new ReplicaOptions();
   private State state = State.HANDSHAKE;
@@ -135,20 +133,12 @@ public final class Replica {
     }
   }
 
-  /**
-   * Replaces with {@code ?} each character that would break a field or line in INFO or the server
-   * log. Valid host names and IP addresses are unaffected.
-   */
-  static String printable(String address) {
-    return UNPRINTABLE.matcher(address).replaceAll("?");
-  }
-
   /** The announced address, or else the peer address, without the port. */
   public String address() {
     if (!options.announcedAddress().isEmpty()) {
       return options.announcedAddress();
     }
-    return printable(withoutPort(remoteAddress()));
+    return InfoText.printable(withoutPort(remoteAddress()));
   }
 
   /** Strips the port from {@code host:port} or {@code [ipv6]:port}. */

@@ -3,6 +3,7 @@ package dev.millrace.engine.replication;
 import dev.millrace.aof.resync.BaseFirstTerms;
 import dev.millrace.aof.retention.Claim;
 import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.admin.info.InfoText;
 import dev.millrace.engine.config.ReplicaOf;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -41,7 +42,7 @@ public final class ReplicaList {
 
   /** A server's own address, from {@code replica-announce-ip} and the port that it announces. */
   public static ReplicaOf ownAddress(String announcedHost, int port) {
-    return new ReplicaOf(announcedHost.isEmpty() ? PEER : Replica.printable(announcedHost), port);
+    return new ReplicaOf(announcedHost.isEmpty() ? PEER : InfoText.printable(announcedHost), port);
   }
 
   /** Formats a list. If it is too long, the replicas at the lowest offsets stay. */
@@ -106,6 +107,6 @@ public final class ReplicaList {
 
   private static ReplicaOf address(String host, String port, String peerHost) {
     return new ReplicaOf(
-        Replica.printable(host.equals(PEER) ? peerHost : host), Integer.parseInt(port));
+        InfoText.printable(host.equals(PEER) ? peerHost : host), Integer.parseInt(port));
   }
 }

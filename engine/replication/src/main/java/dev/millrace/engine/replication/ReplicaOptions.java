@@ -3,6 +3,7 @@ package dev.millrace.engine.replication;
 import dev.millrace.aof.resync.BaseFirstTerms;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.transfer.GrowingBase;
+import dev.millrace.engine.admin.info.InfoText;
 import java.util.EnumSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -65,7 +66,7 @@ public final class ReplicaOptions {
   }
 
   void announcedAddress(String address) {
-    this.announcedAddress = Replica.printable(address);
+    this.announcedAddress = InfoText.printable(address);
   }
 
   /** The announced host; empty if there is none. */

@@ -3,6 +3,7 @@ package dev.millrace.engine.replication;
 import dev.millrace.aof.files.WholeFile;
 import dev.millrace.aof.resync.BaseFirstTerms;
 import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.admin.info.InfoText;
 import dev.millrace.engine.config.ReplicaOf;
 import java.io.IOException;
 import java.io.InputStream;
@@ -115,7 +116,7 @@ final class ReplicasFile {
   private static AbsentReplica parse(String[] fields) {
     String[] state = fields[6].split(",", 2);
     return new AbsentReplica(
-        new ReplicaOf(Replica.printable(fields[0]), Integer.parseInt(fields[1])),
+        new ReplicaOf(InfoText.printable(fields[0]), Integer.parseInt(fields[1])),
         ReplicationId.parse(fields[2]),
         Long.parseLong(fields[3]),
         Long.parseLong(fields[4]),

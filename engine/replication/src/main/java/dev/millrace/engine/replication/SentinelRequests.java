@@ -2,6 +2,7 @@ package dev.millrace.engine.replication;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import dev.millrace.engine.admin.info.InfoText;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
@@ -61,7 +62,7 @@ final class SentinelRequests {
 
   /** The master that {@code REPLICAOF host port} names, as printable text. */
   static String masterIn(Request replicaOf) {
-    return Replica.printable(
+    return InfoText.printable(
         replicaOf.text(1, ADDRESS_BYTES_MAX) + ":" + replicaOf.text(2, ADDRESS_BYTES_MAX));
   }
 
