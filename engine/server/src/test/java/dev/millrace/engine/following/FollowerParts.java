@@ -3,11 +3,11 @@ package dev.millrace.engine.following;
 import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.StreamBounds;
+import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandFlag;
-import dev.millrace.engine.command.CommandRunner;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.transaction.TransactionCommands;
 import dev.millrace.engine.config.Config;
@@ -47,6 +47,7 @@ import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -98,7 +99,7 @@ public final class FollowerParts implements AutoCloseable {
 
   private final List<StreamPipe> rereadPipes = new ArrayList<>();
 
-  public long nowMillis = CommandRunner.START_MILLIS;
+  public long nowMillis = 1_700_000_000_000L;
 
   /** Creates a replica with an empty replication stream. */
   public FollowerParts() {
@@ -201,11 +202,16 @@ public final class FollowerParts implements AutoCloseable {
             }));
   }
 
+  /** Encodes one command as RESP. */
+  public static byte[] encode(String... arguments) {
+    return RequestWriter.encode(StandardCharsets.ISO_8859_1, List.of(arguments));
+  }
+
   /** Encodes space-separated commands as RESP. */
   public static byte[] bytes(String... commands) {
     ByteBuffer all = ByteBuffer.allocate(4096);
     for (String command : commands) {
-      all.put(CommandRunner.encode((Object[]) command.split(" ")));
+      all.put(encode(command.split(" ")));
     }
     byte[] bytes = new byte[all.position()];
     all.flip().get(bytes);

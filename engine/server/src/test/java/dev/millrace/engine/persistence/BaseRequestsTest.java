@@ -7,7 +7,9 @@ import dev.millrace.aof.append.JournalState;
 import dev.millrace.aof.core.BaseInfo;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.backlog.Environment;
-import dev.millrace.engine.core.DatasetFixture;
+import dev.millrace.engine.command.Clients;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.persistence.AofLifeCycle.Purpose;
 import dev.millrace.engine.persistence.BaseRequests.Cause;
@@ -27,7 +29,7 @@ class BaseRequestsTest {
 
   @TempDir Path directory;
 
-  private final DatasetFixture fixture = new DatasetFixture();
+  private final Dataset dataset = new Dataset(Environment.SYSTEM, new Config(), new Clients());
   private StreamOnDisk store;
   private StorageParts parts;
   private BaseRequests requests;
@@ -36,13 +38,13 @@ class BaseRequestsTest {
   @BeforeEach
   void begin() {
     store = new StreamOnDisk(directory);
-    parts = new StorageParts(store, fixture.dataset, () -> nowMillis);
+    parts = new StorageParts(store, dataset, () -> nowMillis);
     requests = parts.requests;
   }
 
   @AfterEach
   void end() throws IOException {
-    fixture.close();
+    dataset.close();
     store.close();
   }
 

@@ -180,12 +180,12 @@ class ServerPersistenceTest {
 
   @Test
   void shouldNotStartARewriteWhileTheAofIsBeingReplaced() throws IOException {
-    AofLifeCycle.Change change = store.start(AofLifeCycle.Purpose.REPLICAS);
+    AofLifeCycle.Change change = store.startForReplicas();
     persistence.takeBase();
-    assertThat(bases.canBegin()).isFalse();
+    assertThat(parts.canBeginBase()).isFalse();
     assertThat(bases.isInProgress()).isFalse();
 
-    store.complete(change, () -> store.inMemory(change.offset()));
+    store.completeInMemory(change);
     nextRound();
     assertThat(bases.isInProgress()).isTrue();
   }

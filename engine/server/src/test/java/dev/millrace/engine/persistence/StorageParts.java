@@ -55,4 +55,8 @@ final class StorageParts {
             () -> () -> AofSettings.open(system, store.config),
             clockMillis);
   }
+
+  boolean canBeginBase() {
+    return bases.canBegin();
+  }
 }

@@ -89,6 +89,14 @@ public final class StreamOnDisk implements AutoCloseable {
     return lifeCycle.begin(LogState.STARTING, purpose, "the test wants it");
   }
 
+  Change startForReplicas() {
+    return start(Purpose.REPLICAS);
+  }
+
+  void completeInMemory(Change change) throws IOException {
+    complete(change, () -> inMemory(change.offset()));
+  }
+
   /**
    * Finishes switching to a new AOF. Waits until writing to the old AOF has stopped, and then
    * starts writing to the AOF that {@code next} opens.

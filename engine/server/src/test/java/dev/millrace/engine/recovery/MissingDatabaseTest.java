@@ -6,12 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.following.FollowerParts;
 import dev.millrace.engine.keyspace.EvictionPolicy;
-import dev.millrace.engine.net.Machine;
-import dev.millrace.engine.plugin.Plugins;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
-import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,7 +20,7 @@ class MissingDatabaseTest {
 
   @AutoClose
   private final PastDataset past =
-      new PastDataset(config, new Plugins(Machine.SYSTEM, List.of()), EvictionPolicy.NOEVICTION);
+      new PastDataset(config, dataset -> table -> {}, EvictionPolicy.NOEVICTION);
 
   private void replay(int databaseOfBase, String commands) throws IOException {
     try (Arena arena = Arena.ofShared()) {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.millrace.engine.command.CommandRunner;
 import dev.millrace.engine.following.FollowerParts;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.recovery.StreamBatch;
@@ -51,7 +50,7 @@ class StreamPipeTest {
   @Test
   void aLargeValueAndWhatArrivesWithItsEndShouldFitTheBufferThatWasReservedForIt()
       throws Exception {
-    byte[] large = CommandRunner.encode("NOTE", "x".repeat(10 << 20));
+    byte[] large = FollowerParts.encode("NOTE", "x".repeat(10 << 20));
     ByteArrayOutputStream stream = new ByteArrayOutputStream();
     stream.writeBytes(large);
     stream.writeBytes(FollowerParts.bytes("NOTE after"));
@@ -76,7 +75,7 @@ class StreamPipeTest {
       if (isTransaction) {
         for (int i = random.nextInt(5); i > 0; i--) {
           stream.writeBytes(
-              CommandRunner.encode(
+              FollowerParts.encode(
                   "NOTE", "x".repeat(random.nextInt(unit % 100 == 0 ? 600_000 : 200))));
         }
         stream.writeBytes(FollowerParts.bytes("EXEC"));
@@ -144,7 +143,7 @@ class StreamPipeTest {
   @Test
   void l7_oneLargeCommandShouldBlockTheReaderUntilThePipeIsDiscarded() throws Exception {
     write(
-        CommandRunner.encode("NOTE", "x".repeat(StreamPipe.BATCHES_MAX * StreamPipe.WEIGHT_BYTES)));
+        FollowerParts.encode("NOTE", "x".repeat(StreamPipe.BATCHES_MAX * StreamPipe.WEIGHT_BYTES)));
     FutureTask<Boolean> next = blockedWrite();
     pipe.discard();
     assertThat(next.get()).isTrue();

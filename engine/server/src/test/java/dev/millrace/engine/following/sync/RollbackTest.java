@@ -11,6 +11,7 @@ import dev.millrace.backlog.ReplicationHistory.Earlier;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandGroup;
+import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.following.FollowerParts;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
@@ -19,9 +20,6 @@ import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.persistence.StreamOnDisk;
-import dev.millrace.engine.plugin.DatasetContext;
-import dev.millrace.engine.plugin.Plugin;
-import dev.millrace.engine.plugin.Plugins;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -52,23 +50,19 @@ class RollbackTest extends SwitchFixture {
   private Rejoin rejoin;
 
   /**
-   * A plugin that defines the test command {@code NOTE word}. The test's AOF contains this command,
-   * so a rollback needs the plugin to replay the AOF.
+   * Defines the test command {@code NOTE word}, as a plugin would. The test's AOF contains this
+   * command, so a rollback needs it to replay the AOF.
    */
-  private final class Notes implements Plugin {
-    @Override
-    public List<CommandGroup> commandsOn(DatasetContext shared) {
-      return List.of(table ->
-          table.add(Command.named("note").arity(2).handledBy(call -> replayed.add(call.text(1)))));
-    }
+  private void declareNote(CommandTable table) {
+    table.add(Command.named("note").arity(2).handledBy(call -> replayed.add(call.text(1))));
   }
 
   @BeforeEach
   void makeRejoin() {
-    rejoin = rejoinWith(new Notes());
+    rejoin = rejoinWith(this::declareNote);
   }
 
-  private Rejoin rejoinWith(Plugin... plugins) {
+  private Rejoin rejoinWith(CommandGroup ofPlugins) {
     RollbackStart start =
         new RollbackStart(
             parts.config,
@@ -81,7 +75,7 @@ class RollbackTest extends SwitchFixture {
     Rollback rollback =
         new Rollback(
             parts.config,
-            new Plugins(List.of(plugins)),
+            dataset -> ofPlugins,
             executor,
             start,
             liveDataset,
@@ -270,7 +264,7 @@ class RollbackTest extends SwitchFixture {
     // The test counts rollback attempts by counting how often the AOF is polled. Wait until the AOF
     // is fully written, so that one attempt polls it only once.
     await().until(() -> log.writtenOffset() == parts.stream.offset());
-    rejoin = rejoinWith();
+    rejoin = rejoinWith(table -> {});
     for (int attempt = 0; attempt < 2; attempt++) {
       CompletableFuture<Position> rejoined = rejoinAsync(successor(divergenceOffset));
       finish(rejoined);
