@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files that {@link ReplacedDatasets} has saved, and the rules for deleting them.
+ * The files that {@code ReplacedDatasets} has saved, and the rules for deleting them.
  *
  * <p>The oldest file goes first. The newest and the largest are never deleted for space, because
  * either may be the only copy: a master that keeps restarting empty produces small files, which

@@ -36,7 +36,7 @@ public final class StreamStore {
    * batches many commands into one write. Each write, including the thread's wake-up, costs as much
    * as dozens of commands.
    *
-   * <p>Do not make the delay much longer. {@link DiskPressure} would mistake the delay plus
+   * <p>Do not make the delay much longer. {@code DiskPressure} would mistake the delay plus
    * scheduling latency for a slow disk, and would stall writing clients.
    */
   private static final long JOURNAL_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(2);

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>With a persistent AOF, the journal thread first writes the data to the AOF, and then notifies
  * the senders. Otherwise a replica could be ahead of a crashed master, and would need a full sync.
- * {@link FeederPacing} lets replicas get the data first if replication is synchronous, or if AOF
+ * {@code FeederPacing} lets replicas get the data first if replication is synchronous, or if AOF
  * writes have stalled.
  *
  * <p>Threads: {@link #feed} runs on the journal thread, the executor or the feeder thread, which

@@ -114,7 +114,7 @@ public final class Replicas {
     return ReplicaList.format(self, id, connected, nowMillis);
   }
 
-  /** See {@link ReplicaLinks#forgetNode}. */
+  /** See {@code ReplicaLinks.forgetNode}. */
   void forgetNode(String address, long nowMillis) {
     Predicate<ReplicaOf> isNode = each -> each.text().equals(address);
     absent.all().stream()

@@ -17,7 +17,7 @@ import java.util.function.UnaryOperator;
 /**
  * The file next to the AOF directory that persists replica positions across restarts. It exists
  * only while a replica is known, and is used for reporting, for the {@link Grace} period after a
- * restart, and for {@link PromotableStockReplicas}.
+ * restart, and for {@code PromotableStockReplicas}.
  *
  * <pre>
  * millrace-replicas 1 master|replica [stock-sentinel]

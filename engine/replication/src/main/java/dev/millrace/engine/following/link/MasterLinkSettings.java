@@ -7,7 +7,7 @@ import dev.millrace.engine.replication.ReplicaList;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** The current settings of a {@link MasterLink}. May be read from any thread. */
+/** The current settings of a {@code MasterLink}. May be read from any thread. */
 public interface MasterLinkSettings {
   int timeoutSeconds();
 

@@ -19,7 +19,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The executor's side of a {@link FullSync} or {@link Rollback}. It controls how clients are served
+ * The executor's side of a {@link FullSync} or {@code Rollback}. It controls how clients are served
  * while the new dataset loads. It then atomically switches the dataset, the replication stream and
  * the replication history.
  *
