@@ -13,7 +13,7 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.backlog.StreamRing;
-import dev.millrace.engine.recovery.UnitScanner;
+import dev.millrace.engine.recovery.stream.UnitScanner;
 import dev.millrace.process.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Path;

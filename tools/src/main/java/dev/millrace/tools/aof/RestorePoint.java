@@ -7,7 +7,7 @@ import dev.millrace.backlog.OffsetRange;
 import dev.millrace.engine.offline.KeySelection;
 import dev.millrace.engine.offline.PastKeys;
 import dev.millrace.engine.offline.PastStream;
-import dev.millrace.engine.recovery.UnitScanner;
+import dev.millrace.engine.recovery.stream.UnitScanner;
 import dev.millrace.tools.terminal.Work;
 import java.io.IOException;
 import java.io.UncheckedIOException;

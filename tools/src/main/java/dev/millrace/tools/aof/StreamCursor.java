@@ -1,6 +1,6 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.engine.recovery.CommandScanner;
+import dev.millrace.engine.recovery.stream.CommandScanner;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;

@@ -6,7 +6,7 @@ import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.ShellWord;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.OffsetRange;
-import dev.millrace.engine.recovery.UnitScanner;
+import dev.millrace.engine.recovery.stream.UnitScanner;
 import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.DirectoryBranch;
 import dev.millrace.tools.aof.LogDirectory;

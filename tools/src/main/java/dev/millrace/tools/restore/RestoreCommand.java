@@ -1,6 +1,6 @@
 package dev.millrace.tools.restore;
 
-import dev.millrace.engine.recovery.UnsupportedCommandException;
+import dev.millrace.engine.recovery.stream.UnsupportedCommandException;
 import dev.millrace.engine.snapshot.RdbFormatException;
 import dev.millrace.tools.aof.DirectoryLocation;
 import dev.millrace.tools.aof.LiveFiles;

@@ -8,7 +8,7 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.NumberDirective;
 import dev.millrace.engine.config.PersistenceSettings;
-import dev.millrace.engine.recovery.UnitScanner;
+import dev.millrace.engine.recovery.stream.UnitScanner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;

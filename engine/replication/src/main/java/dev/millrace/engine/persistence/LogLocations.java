@@ -8,7 +8,7 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.config.Config;
-import dev.millrace.engine.recovery.UnitScanner;
+import dev.millrace.engine.recovery.stream.UnitScanner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -10,6 +10,7 @@ import dev.millrace.engine.keyspace.SourceFacts;
 import dev.millrace.engine.memory.KeyHashing;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.KnownCommand;
+import dev.millrace.engine.recovery.stream.UnsupportedCommandException;
 import dev.millrace.engine.snapshot.RdbFormat;
 import dev.millrace.engine.value.ModuleTypes;
 import dev.millrace.engine.value.ValueFormatException;

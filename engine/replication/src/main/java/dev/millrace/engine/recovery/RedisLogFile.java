@@ -1,5 +1,7 @@
 package dev.millrace.engine.recovery;
 
+import dev.millrace.engine.recovery.stream.CommandScanner;
+import dev.millrace.engine.recovery.stream.NoCommandException;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;

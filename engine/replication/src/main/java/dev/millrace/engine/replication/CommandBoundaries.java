@@ -9,7 +9,7 @@ import dev.millrace.backlog.BacklogReader;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.persistence.CurrentAof;
 import dev.millrace.engine.pipeline.RequestRing;
-import dev.millrace.engine.recovery.UnitScanner;
+import dev.millrace.engine.recovery.stream.UnitScanner;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;

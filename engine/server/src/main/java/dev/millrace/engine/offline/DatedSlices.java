@@ -4,7 +4,7 @@ import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.read.ReplayTarget;
 import dev.millrace.engine.recovery.ReplayClock;
 import dev.millrace.engine.recovery.ReplayTimes;
-import dev.millrace.engine.recovery.UnitScanner;
+import dev.millrace.engine.recovery.stream.UnitScanner;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 

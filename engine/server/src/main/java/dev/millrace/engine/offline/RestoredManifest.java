@@ -9,7 +9,7 @@ import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.recovery.RdbAux;
-import dev.millrace.engine.recovery.UnitScanner;
+import dev.millrace.engine.recovery.stream.UnitScanner;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

@@ -1,6 +1,6 @@
 package dev.millrace.engine.offline;
 
-import dev.millrace.engine.recovery.CommandScanner;
+import dev.millrace.engine.recovery.stream.CommandScanner;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;

@@ -9,7 +9,7 @@ import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.recovery.CommandTrial;
 import dev.millrace.engine.recovery.PastDataset;
-import dev.millrace.engine.recovery.UnsupportedCommandException;
+import dev.millrace.engine.recovery.stream.UnsupportedCommandException;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 

@@ -31,7 +31,7 @@ import dev.millrace.engine.recovery.LoadProgress;
 import dev.millrace.engine.recovery.RdbAux;
 import dev.millrace.engine.recovery.RdbHistory;
 import dev.millrace.engine.recovery.RedisLog;
-import dev.millrace.engine.recovery.UnitScanner;
+import dev.millrace.engine.recovery.stream.UnitScanner;
 import dev.millrace.engine.replication.PromotedMark;
 import dev.millrace.engine.snapshot.Archive;
 import java.io.IOException;

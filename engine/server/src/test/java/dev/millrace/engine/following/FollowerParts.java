@@ -39,7 +39,7 @@ import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.RequestRing;
 import dev.millrace.engine.pipeline.Statistics;
 import dev.millrace.engine.recovery.CommandTrial;
-import dev.millrace.engine.recovery.StreamBatch;
+import dev.millrace.engine.recovery.stream.StreamBatch;
 import dev.millrace.engine.replication.ReplicaLinks;
 import dev.millrace.engine.replication.Replicas;
 import dev.millrace.engine.replication.Serving;

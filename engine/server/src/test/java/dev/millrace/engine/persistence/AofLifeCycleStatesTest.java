@@ -13,7 +13,7 @@ import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.persistence.AofLifeCycle.Change;
 import dev.millrace.engine.persistence.AofLifeCycle.Purpose;
-import dev.millrace.engine.recovery.UnitScanner;
+import dev.millrace.engine.recovery.stream.UnitScanner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -21,7 +21,7 @@ import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.persistence.AofLifeCycle.Change;
 import dev.millrace.engine.persistence.AofLifeCycle.Purpose;
 import dev.millrace.engine.pipeline.ReplicationStream;
-import dev.millrace.engine.recovery.UnitScanner;
+import dev.millrace.engine.recovery.stream.UnitScanner;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.foreign.ValueLayout;

@@ -1,6 +1,6 @@
 package dev.millrace.tools.backup.target;
 
-import dev.millrace.engine.recovery.CommandScanner;
+import dev.millrace.engine.recovery.stream.CommandScanner;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 

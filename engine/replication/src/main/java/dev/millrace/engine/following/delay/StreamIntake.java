@@ -2,8 +2,8 @@ package dev.millrace.engine.following.delay;
 
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.protocol.Request;
-import dev.millrace.engine.recovery.StreamBatch;
-import dev.millrace.engine.recovery.TransactionHead;
+import dev.millrace.engine.recovery.stream.StreamBatch;
+import dev.millrace.engine.recovery.stream.TransactionHead;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 

@@ -9,7 +9,7 @@ import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.protocol.RequestBuffer;
 import dev.millrace.engine.protocol.RequestDecoder;
 import dev.millrace.engine.protocol.RequestLimits;
-import dev.millrace.engine.recovery.UnsupportedCommandException;
+import dev.millrace.engine.recovery.stream.UnsupportedCommandException;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;

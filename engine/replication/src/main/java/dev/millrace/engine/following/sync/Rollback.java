@@ -16,7 +16,7 @@ import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.recovery.LoadProgress;
 import dev.millrace.engine.recovery.PastDataset;
 import dev.millrace.engine.recovery.PluginCommands;
-import dev.millrace.engine.recovery.UnitScanner;
+import dev.millrace.engine.recovery.stream.UnitScanner;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.util.concurrent.TimeUnit;

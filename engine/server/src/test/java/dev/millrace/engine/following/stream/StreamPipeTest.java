@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.following.FollowerParts;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.recovery.StreamBatch;
+import dev.millrace.engine.recovery.stream.StreamBatch;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

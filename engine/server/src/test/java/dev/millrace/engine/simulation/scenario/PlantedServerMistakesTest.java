@@ -112,11 +112,11 @@ class PlantedServerMistakesTest {
     RECOVERY_IGNORES_TRANSACTIONS(
         "a part of a command or of a transaction",
         DEFAULT_SEEDS,
-        new Mutation("engine.recovery.CommandScanner", "isInTransaction", FALSE)),
+        new Mutation("engine.recovery.stream.CommandScanner", "isInTransaction", FALSE)),
     THE_APPLIER_ENDS_ITS_TURN_INSIDE_A_TRANSACTION(
         "a part of a transaction|is stuck",
         DEFAULT_SEEDS,
-        new Mutation("engine.recovery.StreamApplier", "mayEndTurn", TRUE)),
+        new Mutation("engine.recovery.stream.StreamApplier", "mayEndTurn", TRUE)),
     RECOVERY_IGNORES_CHECKSUMS(
         "has recovered .* other data than the model",
         DEFAULT_SEEDS,

@@ -1,4 +1,4 @@
-package dev.millrace.engine.recovery;
+package dev.millrace.engine.recovery.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.millrace.engine.recovery;
+package dev.millrace.engine.recovery.stream;
 
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.Trait;

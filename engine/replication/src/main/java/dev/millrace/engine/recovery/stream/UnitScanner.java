@@ -1,4 +1,4 @@
-package dev.millrace.engine.recovery;
+package dev.millrace.engine.recovery.stream;
 
 import dev.millrace.aof.format.StreamScanner;
 import java.lang.foreign.MemorySegment;

@@ -1,4 +1,4 @@
-package dev.millrace.engine.recovery;
+package dev.millrace.engine.recovery.stream;
 
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.ProtocolError;
@@ -14,7 +14,7 @@ import dev.millrace.engine.snapshot.WorkAhead;
  *
  * <p>Owned by: the decoder thread.
  */
-final class StreamDecoding implements WorkAhead.Producer<StreamBatch> {
+public final class StreamDecoding implements WorkAhead.Producer<StreamBatch> {
 
   private static final int COMMANDS = 512;
 
@@ -30,7 +30,7 @@ final class StreamDecoding implements WorkAhead.Producer<StreamBatch> {
    * @param offset the replication offset of the first command
    * @param start address of the first command; the memory must stay valid until decoding ends
    */
-  StreamDecoding(CommandLookup commands, long offset, long start, long bytes) {
+  public StreamDecoding(CommandLookup commands, long offset, long start, long bytes) {
     this.decoder = new RequestDecoder(new RecentCommands(commands), RequestLimits.ofStream());
     decoder.readsLog(true);
     this.offset = offset;

@@ -1,9 +1,9 @@
-package dev.millrace.engine.recovery;
+package dev.millrace.engine.recovery.stream;
 
 import java.io.IOException;
 
 /** An AOF contains malformed data, or ends in the middle of a command. */
-final class NoCommandException extends IOException {
+public final class NoCommandException extends IOException {
   private static final long serialVersionUID = 1L;
 
   /**
@@ -11,7 +11,7 @@ final class NoCommandException extends IOException {
    *
    * @param offset where the last valid command ends, or a slightly earlier offset
    */
-  NoCommandException(long offset, String reason) {
+  public NoCommandException(long offset, String reason) {
     super("the AOF contains no valid command after offset " + offset + ": " + reason);
   }
 }
