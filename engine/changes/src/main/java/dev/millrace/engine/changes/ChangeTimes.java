@@ -4,7 +4,7 @@ import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.format.OffsetTime;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.backlog.Environment;
-import dev.millrace.engine.persistence.ArrivalTimes;
+import dev.millrace.engine.persistence.stream.ArrivalTimes;
 import dev.millrace.engine.recovery.ReplayClock;
 import dev.millrace.engine.recovery.WriteTimesFile;
 import java.io.IOException;

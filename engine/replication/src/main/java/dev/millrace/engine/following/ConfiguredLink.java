@@ -4,7 +4,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.following.delay.DelayAtStart;
 import dev.millrace.engine.following.link.MasterLinkSettings;
 import dev.millrace.engine.net.SocketLayer;
-import dev.millrace.engine.persistence.DiskUse;
+import dev.millrace.engine.persistence.files.DiskUse;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 

@@ -12,9 +12,9 @@ import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.keyspace.ExpiryMode;
 import dev.millrace.engine.keyspace.Keyspace;
-import dev.millrace.engine.persistence.AofLifeCycle;
-import dev.millrace.engine.persistence.BaseRequests;
 import dev.millrace.engine.persistence.Storage;
+import dev.millrace.engine.persistence.lifecycle.AofLifeCycle;
+import dev.millrace.engine.persistence.lifecycle.BaseRequests;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.replication.ReplicaLinks;
 

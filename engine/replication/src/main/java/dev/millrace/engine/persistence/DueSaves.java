@@ -2,6 +2,7 @@ package dev.millrace.engine.persistence;
 
 import dev.millrace.backlog.Cooldown;
 import dev.millrace.engine.config.SavePoint;
+import dev.millrace.engine.persistence.rdb.RdbSaves;
 import dev.millrace.engine.snapshot.SnapshotOutcome.Result;
 import java.util.List;
 import java.util.function.BooleanSupplier;

@@ -1,6 +1,8 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.engine.admin.OffExecutor;
+import dev.millrace.engine.persistence.lifecycle.AofLifeCycle;
+import dev.millrace.engine.persistence.rdb.ForeignDumps;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 

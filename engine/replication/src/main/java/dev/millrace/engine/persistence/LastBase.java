@@ -1,5 +1,9 @@
 package dev.millrace.engine.persistence;
 
+import dev.millrace.engine.persistence.lifecycle.BaseRequests;
+import dev.millrace.engine.persistence.rewrite.LogRepair;
+import dev.millrace.engine.persistence.stream.CurrentAof;
+import dev.millrace.engine.persistence.stream.DatasetPosition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

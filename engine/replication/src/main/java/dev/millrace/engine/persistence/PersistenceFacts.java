@@ -4,6 +4,14 @@ import dev.millrace.engine.admin.info.DiskStatus;
 import dev.millrace.engine.admin.info.PersistenceStatus;
 import dev.millrace.engine.config.PersistenceSettings;
 import dev.millrace.engine.core.Dataset;
+import dev.millrace.engine.persistence.lifecycle.AofLifeCycle;
+import dev.millrace.engine.persistence.lifecycle.BaseRequests;
+import dev.millrace.engine.persistence.lifecycle.Bases;
+import dev.millrace.engine.persistence.lifecycle.LogState;
+import dev.millrace.engine.persistence.rdb.RdbSaves;
+import dev.millrace.engine.persistence.rdb.Snapshots;
+import dev.millrace.engine.persistence.stream.AofSettings;
+import dev.millrace.engine.persistence.stream.CurrentAof;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 

@@ -4,6 +4,8 @@ import dev.millrace.engine.admin.Persistence.Cancelled;
 import dev.millrace.engine.admin.Persistence.Outcome;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.config.PersistenceSettings;
+import dev.millrace.engine.persistence.rdb.RdbSaves;
+import dev.millrace.engine.persistence.rdb.Snapshots;
 import dev.millrace.engine.snapshot.SnapshotOutcome.Result;
 import java.util.ArrayDeque;
 import java.util.Deque;

@@ -12,7 +12,7 @@ import dev.millrace.aof.transfer.BaseFile;
 import dev.millrace.aof.transfer.GrowingBase;
 import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.backlog.ReplicationHistory;
-import dev.millrace.engine.persistence.CurrentAof;
+import dev.millrace.engine.persistence.stream.CurrentAof;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

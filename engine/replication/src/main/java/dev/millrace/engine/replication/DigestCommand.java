@@ -6,7 +6,7 @@ import dev.millrace.engine.client.ErrorTexts;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.CommandError;
-import dev.millrace.engine.persistence.DigestsAtOffset;
+import dev.millrace.engine.persistence.rdb.DigestsAtOffset;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.Map;
 

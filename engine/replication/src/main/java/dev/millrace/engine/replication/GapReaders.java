@@ -3,7 +3,7 @@ package dev.millrace.engine.replication;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.retention.Claim;
 import dev.millrace.engine.net.Connection;
-import dev.millrace.engine.persistence.CurrentAof;
+import dev.millrace.engine.persistence.stream.CurrentAof;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import java.util.LinkedHashMap;
 import java.util.List;

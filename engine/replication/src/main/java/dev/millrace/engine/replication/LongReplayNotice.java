@@ -2,7 +2,7 @@ package dev.millrace.engine.replication;
 
 import dev.millrace.aof.resync.ResyncPolicy;
 import dev.millrace.engine.admin.info.InfoWriter;
-import dev.millrace.engine.persistence.Snapshots;
+import dev.millrace.engine.persistence.rdb.Snapshots;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

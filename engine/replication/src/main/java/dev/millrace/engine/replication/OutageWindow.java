@@ -4,7 +4,7 @@ import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.resync.ResyncPolicy;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.admin.info.InfoWriter;
-import dev.millrace.engine.persistence.WriteTimes;
+import dev.millrace.engine.persistence.stream.WriteTimes;
 import dev.millrace.engine.pipeline.Clock;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.protocol.ReplyWriter;

@@ -4,7 +4,7 @@ import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.retention.BaseClaim;
 import dev.millrace.aof.retention.Claim;
 import dev.millrace.aof.retention.Headroom;
-import dev.millrace.engine.persistence.CurrentAof;
+import dev.millrace.engine.persistence.stream.CurrentAof;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;

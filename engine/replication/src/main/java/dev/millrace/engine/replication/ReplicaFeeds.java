@@ -7,7 +7,7 @@ import dev.millrace.aof.transfer.TransferThreads;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.StreamBounds;
 import dev.millrace.engine.net.Connection;
-import dev.millrace.engine.persistence.CurrentAof;
+import dev.millrace.engine.persistence.stream.CurrentAof;
 import dev.millrace.engine.pipeline.CommitOffset;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;

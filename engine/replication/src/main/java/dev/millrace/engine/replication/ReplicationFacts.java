@@ -14,7 +14,7 @@ import dev.millrace.engine.admin.info.ReplicaLine;
 import dev.millrace.engine.admin.info.ReplicationStatus;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.core.Dataset;
-import dev.millrace.engine.persistence.WriteTimes;
+import dev.millrace.engine.persistence.stream.WriteTimes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;

@@ -15,7 +15,7 @@ import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.StreamPosition;
 import dev.millrace.engine.persistence.Storage;
-import dev.millrace.engine.persistence.StreamStore;
+import dev.millrace.engine.persistence.stream.StreamStore;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.ReplyOrder;
 import dev.millrace.engine.pubsub.MessageRoute;

@@ -8,7 +8,7 @@ import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandFlag;
-import dev.millrace.engine.persistence.WriteTimes;
+import dev.millrace.engine.persistence.stream.WriteTimes;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.List;
 

@@ -5,7 +5,7 @@ import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.CommandError;
-import dev.millrace.engine.persistence.AofDurability;
+import dev.millrace.engine.persistence.lifecycle.AofDurability;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.ArrayList;
 import java.util.List;

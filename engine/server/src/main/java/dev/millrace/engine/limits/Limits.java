@@ -16,7 +16,7 @@ import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.net.ProcessMemory;
 import dev.millrace.engine.persistence.Storage;
-import dev.millrace.engine.persistence.StreamStore;
+import dev.millrace.engine.persistence.stream.StreamStore;
 import dev.millrace.engine.pipeline.Gatekeeper;
 import dev.millrace.engine.pipeline.OutputBound;
 import dev.millrace.engine.pipeline.Periodic;

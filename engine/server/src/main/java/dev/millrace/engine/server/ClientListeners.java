@@ -6,7 +6,7 @@ import dev.millrace.engine.config.ConfigException;
 import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.net.NetworkServer;
 import dev.millrace.engine.net.RequestSink;
-import dev.millrace.engine.persistence.LogDirectories;
+import dev.millrace.engine.persistence.files.LogDirectories;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.RequestLimits;
 import dev.millrace.engine.pubsub.Outbox;

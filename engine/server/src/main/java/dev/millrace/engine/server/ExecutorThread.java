@@ -2,7 +2,7 @@ package dev.millrace.engine.server;
 
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.command.script.ScriptEngine;
-import dev.millrace.engine.persistence.StreamStore;
+import dev.millrace.engine.persistence.stream.StreamStore;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -5,7 +5,7 @@ import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.info.ServerStatus;
 import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.config.Release;
-import dev.millrace.engine.persistence.Snapshots;
+import dev.millrace.engine.persistence.rdb.Snapshots;
 import dev.millrace.engine.plugin.Membership;
 import dev.millrace.engine.process.Supervision;
 import dev.millrace.engine.replication.ReplicaLinks;

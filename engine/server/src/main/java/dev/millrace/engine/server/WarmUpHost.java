@@ -5,7 +5,7 @@ import dev.millrace.engine.config.ConfigFileException;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.net.Machine;
-import dev.millrace.engine.persistence.BaseRequests;
+import dev.millrace.engine.persistence.lifecycle.BaseRequests;
 import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.process.Supervision;
 import dev.millrace.engine.warmup.Host;

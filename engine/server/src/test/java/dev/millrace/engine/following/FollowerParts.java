@@ -33,7 +33,7 @@ import dev.millrace.engine.following.stream.FailedCommands;
 import dev.millrace.engine.following.stream.MasterStream;
 import dev.millrace.engine.following.stream.StreamPipe;
 import dev.millrace.engine.persistence.Storage;
-import dev.millrace.engine.persistence.StreamStore;
+import dev.millrace.engine.persistence.stream.StreamStore;
 import dev.millrace.engine.pipeline.Dispatcher;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.RequestRing;

@@ -6,7 +6,7 @@ import static dev.millrace.engine.server.Insight.set;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.keyspace.EntryWriter;
 import dev.millrace.engine.keyspace.SnapshotWalk;
-import dev.millrace.engine.persistence.Snapshots;
+import dev.millrace.engine.persistence.rdb.Snapshots;
 import dev.millrace.engine.snapshot.SnapshotEntries;
 import dev.millrace.engine.snapshot.SnapshotFile;
 import java.lang.reflect.Proxy;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.following.FollowerParts;
-import dev.millrace.engine.persistence.OldLogs;
+import dev.millrace.engine.persistence.files.OldLogs;
 import dev.millrace.engine.recovery.RedisManifest;
 import dev.millrace.engine.server.Server;
 import dev.millrace.engine.testing.InProcessServer;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.config.Config;
-import dev.millrace.engine.persistence.DumpIdentity;
-import dev.millrace.engine.persistence.DumpNote;
+import dev.millrace.engine.persistence.rdb.DumpIdentity;
+import dev.millrace.engine.persistence.rdb.DumpNote;
 import dev.millrace.engine.recovery.RdbAux;
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.Peer;

@@ -8,7 +8,7 @@ import dev.millrace.aof.read.SegmentSource;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.offline.StreamWrites;
 import dev.millrace.engine.offline.WritesByPrefix;
-import dev.millrace.engine.persistence.CurrentAof;
+import dev.millrace.engine.persistence.stream.CurrentAof;
 import dev.millrace.engine.recovery.WriteTimesFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -7,7 +7,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.files.FileErrors;
-import dev.millrace.engine.persistence.CurrentAof;
+import dev.millrace.engine.persistence.stream.CurrentAof;
 import dev.millrace.engine.plugin.OwnDataset;
 import dev.millrace.engine.plugin.PluginContext;
 import java.io.IOException;

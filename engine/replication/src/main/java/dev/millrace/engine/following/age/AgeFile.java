@@ -5,7 +5,7 @@ import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.core.StreamTimes.Mark;
-import dev.millrace.engine.persistence.LineFile;
+import dev.millrace.engine.persistence.files.LineFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

@@ -1,7 +1,7 @@
 package dev.millrace.engine.following.delay;
 
 import dev.millrace.aof.format.OffsetTime;
-import dev.millrace.engine.persistence.ArrivalTimes;
+import dev.millrace.engine.persistence.stream.ArrivalTimes;
 import java.util.List;
 
 /**

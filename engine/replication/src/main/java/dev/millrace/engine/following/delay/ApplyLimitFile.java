@@ -1,7 +1,7 @@
 package dev.millrace.engine.following.delay;
 
 import dev.millrace.engine.admin.FileJobs;
-import dev.millrace.engine.persistence.LineFile;
+import dev.millrace.engine.persistence.files.LineFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package dev.millrace.engine.following.delay;
 
 import dev.millrace.engine.config.ReplicationSettings;
-import dev.millrace.engine.persistence.ArrivalTimes;
+import dev.millrace.engine.persistence.stream.ArrivalTimes;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongUnaryOperator;
 

@@ -3,7 +3,7 @@ package dev.millrace.engine.following.delay;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.format.OffsetTime;
 import dev.millrace.engine.config.Config;
-import dev.millrace.engine.persistence.ArrivalTimes;
+import dev.millrace.engine.persistence.stream.ArrivalTimes;
 import dev.millrace.engine.pipeline.Clock;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package dev.millrace.engine.following.delay;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.following.stream.MasterStream;
-import dev.millrace.engine.persistence.DatasetPosition;
+import dev.millrace.engine.persistence.stream.DatasetPosition;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.recovery.stream.StreamBatch;
 import dev.millrace.engine.recovery.stream.UnsupportedCommandException;

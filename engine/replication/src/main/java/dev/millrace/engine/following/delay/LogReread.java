@@ -7,7 +7,7 @@ import dev.millrace.aof.read.SegmentSource;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.stream.StreamPipe;
-import dev.millrace.engine.persistence.CurrentAof;
+import dev.millrace.engine.persistence.stream.CurrentAof;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;

@@ -15,7 +15,7 @@ import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.following.link.MasterConnection;
 import dev.millrace.engine.following.link.MasterLinkSettings;
-import dev.millrace.engine.persistence.WriteTimes;
+import dev.millrace.engine.persistence.stream.WriteTimes;
 import dev.millrace.engine.recovery.WriteTimesFile;
 import dev.millrace.engine.replication.Coverage.FetchState;
 import java.io.Closeable;

@@ -2,7 +2,7 @@ package dev.millrace.engine.following.queue;
 
 import dev.millrace.engine.core.CatchUp;
 import dev.millrace.engine.core.DataAge;
-import dev.millrace.engine.persistence.CatchUpPressure;
+import dev.millrace.engine.persistence.pressure.CatchUpPressure;
 
 /**
  * Makes a replica {@linkplain CatchUp catch up} at the pace of its disk, so that the rest of the

@@ -2,7 +2,7 @@ package dev.millrace.engine.following.state;
 
 import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.core.ReplicaCondition;
-import dev.millrace.engine.persistence.LineFile;
+import dev.millrace.engine.persistence.files.LineFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

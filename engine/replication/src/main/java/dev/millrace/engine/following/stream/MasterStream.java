@@ -3,7 +3,7 @@ package dev.millrace.engine.following.stream;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.keyspace.SkippedData;
-import dev.millrace.engine.persistence.DigestsAtOffset;
+import dev.millrace.engine.persistence.rdb.DigestsAtOffset;
 import dev.millrace.engine.pipeline.Dispatcher;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.StreamDispatch;

@@ -5,7 +5,7 @@ import dev.millrace.engine.command.script.Libraries;
 import dev.millrace.engine.command.script.ScriptEngine;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.core.Scripting;
-import dev.millrace.engine.persistence.Snapshots;
+import dev.millrace.engine.persistence.rdb.Snapshots;
 import dev.millrace.engine.pipeline.Dispatcher;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.tracking.Tracking;

@@ -10,7 +10,7 @@ import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.queue.MasterStreamQueue;
 import dev.millrace.engine.following.queue.ReplicaPosition;
 import dev.millrace.engine.keyspace.UserData;
-import dev.millrace.engine.persistence.AofLifeCycle;
+import dev.millrace.engine.persistence.lifecycle.AofLifeCycle;
 import dev.millrace.engine.replication.ReplicaLinks;
 import java.io.IOException;
 import java.util.List;

@@ -5,7 +5,7 @@ import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.keyspace.Keyspace;
-import dev.millrace.engine.persistence.StreamStore;
+import dev.millrace.engine.persistence.stream.StreamStore;
 import dev.millrace.engine.promotion.LostDataRule;
 import dev.millrace.engine.promotion.LostDataRule.Dataset;
 import dev.millrace.engine.promotion.LostDataRule.Start;

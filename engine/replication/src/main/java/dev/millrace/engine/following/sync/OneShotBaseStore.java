@@ -4,7 +4,7 @@ import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.base.BaseDraft;
 import dev.millrace.aof.files.ScratchFile;
 import dev.millrace.backlog.ReplicationHistory;
-import dev.millrace.engine.persistence.ChannelCopy;
+import dev.millrace.engine.persistence.files.ChannelCopy;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.ReadableByteChannel;

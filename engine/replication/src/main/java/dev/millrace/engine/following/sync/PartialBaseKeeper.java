@@ -9,7 +9,7 @@ import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.resync.BaseTrailer;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.persistence.CurrentAof;
+import dev.millrace.engine.persistence.stream.CurrentAof;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Semaphore;

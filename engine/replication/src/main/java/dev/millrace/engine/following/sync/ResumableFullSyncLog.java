@@ -7,7 +7,7 @@ import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.resync.BaseTrailer;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.persistence.ChannelCopy;
+import dev.millrace.engine.persistence.files.ChannelCopy;
 import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.channels.WritableByteChannel;

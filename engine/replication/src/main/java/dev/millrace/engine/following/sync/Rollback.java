@@ -11,7 +11,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.KeyLoadDelay;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.memory.MemoryWatch;
-import dev.millrace.engine.persistence.CurrentAof;
+import dev.millrace.engine.persistence.stream.CurrentAof;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.recovery.LoadProgress;
 import dev.millrace.engine.recovery.PastDataset;

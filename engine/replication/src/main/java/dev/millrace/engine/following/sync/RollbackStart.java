@@ -9,8 +9,8 @@ import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.keyspace.Keyspace;
-import dev.millrace.engine.persistence.AofLifeCycle;
-import dev.millrace.engine.persistence.CurrentAof;
+import dev.millrace.engine.persistence.lifecycle.AofLifeCycle;
+import dev.millrace.engine.persistence.stream.CurrentAof;
 import dev.millrace.engine.replication.ReplicaLinks;
 import org.jspecify.annotations.Nullable;
 

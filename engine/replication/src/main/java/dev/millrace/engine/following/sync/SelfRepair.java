@@ -9,7 +9,7 @@ import dev.millrace.engine.following.link.MasterConnection;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.queue.ReplicaPosition;
 import dev.millrace.engine.keyspace.Keyspace;
-import dev.millrace.engine.persistence.CurrentAof;
+import dev.millrace.engine.persistence.stream.CurrentAof;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.pipeline.Periodic;
 import java.io.IOException;

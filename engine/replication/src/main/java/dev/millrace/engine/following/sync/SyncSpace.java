@@ -2,10 +2,10 @@ package dev.millrace.engine.following.sync;
 
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.persistence.BaseRequests;
-import dev.millrace.engine.persistence.CurrentAof;
-import dev.millrace.engine.persistence.ReplacedFiles;
 import dev.millrace.engine.persistence.Storage;
+import dev.millrace.engine.persistence.files.ReplacedFiles;
+import dev.millrace.engine.persistence.lifecycle.BaseRequests;
+import dev.millrace.engine.persistence.stream.CurrentAof;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.aof.format.OffsetTime;
 import dev.millrace.engine.config.Config;
-import dev.millrace.engine.persistence.ArrivalTimes;
+import dev.millrace.engine.persistence.stream.ArrivalTimes;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

@@ -19,7 +19,7 @@ import dev.millrace.engine.following.link.MasterLink.Position;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
-import dev.millrace.engine.persistence.StreamOnDisk;
+import dev.millrace.engine.persistence.lifecycle.StreamOnDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -2,7 +2,7 @@ package dev.millrace.engine.simulation.machine;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.millrace.engine.persistence.StreamStore;
+import dev.millrace.engine.persistence.stream.StreamStore;
 import dev.millrace.engine.server.Insight;
 import java.nio.channels.FileChannel;
 import org.junit.jupiter.api.Test;

@@ -80,7 +80,7 @@ class PlantedServerMistakesTest {
     WRITERS_DO_NOT_WAIT_FOR_A_LATE_JOURNAL(
         "older than 10 ms",
         DEFAULT_SEEDS,
-        new Mutation("engine.persistence.DiskPressure", "isJournalLate", FALSE)),
+        new Mutation("engine.persistence.pressure.DiskPressure", "isJournalLate", FALSE)),
     ONLY_WRITERS_WAIT_FOR_THE_FSYNC(
         "shows a value that is not fsynced",
         DEFAULT_SEEDS,
@@ -88,7 +88,7 @@ class PlantedServerMistakesTest {
     REPLIES_DO_NOT_WAIT_FOR_THE_AOF(
         "under (auto|yes) before the AOF",
         DEFAULT_SEEDS,
-        new Mutation("engine.persistence.AofLifeCycle", "writtenOffset", NO_LIMIT)),
+        new Mutation("engine.persistence.lifecycle.AofLifeCycle", "writtenOffset", NO_LIMIT)),
     READS_DO_NOT_WAIT_FOR_THE_AOF(
         "shows a value that a crash would lose",
         DEFAULT_SEEDS,
@@ -96,7 +96,7 @@ class PlantedServerMistakesTest {
     REPLICAS_DO_NOT_WAIT_FOR_THE_AOF(
         "sends a replica what the AOF does not have",
         DEFAULT_SEEDS,
-        new Mutation("engine.persistence.AofLifeCycle", "sendableOffset", NO_LIMIT)),
+        new Mutation("engine.persistence.lifecycle.AofLifeCycle", "sendableOffset", NO_LIMIT)),
     REPLIES_DO_NOT_WAIT_FOR_REPLICAS(
         "before the replica's socket",
         DEFAULT_SEEDS,
@@ -133,7 +133,7 @@ class PlantedServerMistakesTest {
         "AOF error on a healthy disk",
         DEFAULT_SEEDS,
         new Mutation("aof.files.FileErrors", "isLackOfDescriptors", FALSE),
-        new Mutation("engine.persistence.BaseRequests", "mayRenewFailed", FALSE)),
+        new Mutation("engine.persistence.lifecycle.BaseRequests", "mayRenewFailed", FALSE)),
     A_MASTER_NEVER_FINDS_THE_BASE_TO_RESUME(
         "although it could",
         DEFAULT_SEEDS,
@@ -175,7 +175,7 @@ class PlantedServerMistakesTest {
     A_MISSING_BASE_IS_NOT_REPAIRED(
         "has a sound AOF",
         SEEDS_MAX,
-        new Mutation("engine.persistence.LogRepair", "isPossible", FALSE)),
+        new Mutation("engine.persistence.rewrite.LogRepair", "isPossible", FALSE)),
     A_CRASH_UNDOES_FLUSHALL(
         "has lost the acknowledged write",
         SEEDS_MAX,

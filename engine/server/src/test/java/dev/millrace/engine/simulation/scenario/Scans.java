@@ -1,7 +1,7 @@
 package dev.millrace.engine.simulation.scenario;
 
 import dev.millrace.engine.keyspace.Entry;
-import dev.millrace.engine.persistence.Snapshots;
+import dev.millrace.engine.persistence.rdb.Snapshots;
 import dev.millrace.engine.server.Insight;
 import dev.millrace.engine.server.SnapshotInsight;
 import dev.millrace.engine.simulation.machine.World;

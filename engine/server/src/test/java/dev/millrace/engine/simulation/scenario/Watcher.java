@@ -18,7 +18,7 @@ import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.admin.debug.KeyDigests;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.Memory;
-import dev.millrace.engine.persistence.DatasetPosition;
+import dev.millrace.engine.persistence.stream.DatasetPosition;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.server.Insight;
 import dev.millrace.engine.simulation.machine.World;
