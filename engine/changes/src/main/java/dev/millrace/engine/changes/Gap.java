@@ -1,7 +1,7 @@
 package dev.millrace.engine.changes;
 
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.engine.replication.ReplicaLinks;
+import dev.millrace.engine.replication.resync.ReplicaLinks;
 
 /**
  * The part of a replica's AOF that cannot be read after a return with the base first: the missed

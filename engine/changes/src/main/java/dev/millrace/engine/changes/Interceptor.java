@@ -12,7 +12,7 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.plugin.TaggedPing;
 import dev.millrace.engine.protocol.Request;
-import dev.millrace.engine.replication.ReplicaLinks;
+import dev.millrace.engine.replication.resync.ReplicaLinks;
 import dev.millrace.engine.snapshot.RdbFormat;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

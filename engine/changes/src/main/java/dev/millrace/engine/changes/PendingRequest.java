@@ -7,7 +7,7 @@ import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.protocol.ReplyBuffer;
 import dev.millrace.engine.protocol.ReplyWriter;
-import dev.millrace.engine.replication.ReplicaLinks;
+import dev.millrace.engine.replication.resync.ReplicaLinks;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;

@@ -13,7 +13,7 @@ import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.promotion.LostDataRule;
 import dev.millrace.engine.promotion.LostDataRule.Dataset;
 import dev.millrace.engine.promotion.LostDataRule.Start;
-import dev.millrace.engine.replication.ReplicaLinks;
+import dev.millrace.engine.replication.resync.ReplicaLinks;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.Optional;

@@ -5,7 +5,7 @@ import dev.millrace.engine.cluster.migration.Copies;
 import dev.millrace.engine.cluster.state.RecordStore;
 import dev.millrace.engine.command.SlotRecordPing;
 import dev.millrace.engine.plugin.PluginContext;
-import dev.millrace.engine.replication.ReplicaLinks;
+import dev.millrace.engine.replication.resync.ReplicaLinks;
 import java.util.BitSet;
 
 /**

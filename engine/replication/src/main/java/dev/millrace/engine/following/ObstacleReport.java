@@ -4,7 +4,7 @@ import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.pipeline.Periodic;
-import dev.millrace.engine.replication.Role;
+import dev.millrace.engine.replication.role.Role;
 
 /**
  * Reports whether this replica could accept writes if it were promoted, and no plugin objects to

@@ -15,7 +15,7 @@ import dev.millrace.engine.following.sync.LostMaster;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.promotion.ReplicaFacts;
 import dev.millrace.engine.promotion.ReplicaFacts.Content;
-import dev.millrace.engine.replication.Role;
+import dev.millrace.engine.replication.role.Role;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;

@@ -16,7 +16,7 @@ import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.persistence.lifecycle.AofLifeCycle;
 import dev.millrace.engine.persistence.lifecycle.BaseRequests;
 import dev.millrace.engine.pipeline.ReplicationStream;
-import dev.millrace.engine.replication.ReplicaLinks;
+import dev.millrace.engine.replication.resync.ReplicaLinks;
 
 /**
  * Tracks whether this server or its master produces the replication stream, and under which

@@ -2,6 +2,8 @@ package dev.millrace.engine.replication;
 
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.pubsub.MessageRoute;
+import dev.millrace.engine.replication.resync.ReplicaLinks;
+import dev.millrace.engine.replication.role.PromotedStandby;
 
 /**
  * Propagates Pub/Sub messages in the replication stream, because replicas have their own

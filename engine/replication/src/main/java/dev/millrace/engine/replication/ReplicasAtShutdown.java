@@ -1,5 +1,8 @@
 package dev.millrace.engine.replication;
 
+import dev.millrace.engine.replication.attached.Replica;
+import dev.millrace.engine.replication.attached.Replicas;
+import dev.millrace.engine.replication.resync.Consensus;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;

@@ -2,6 +2,7 @@ package dev.millrace.engine.replication;
 
 import dev.millrace.engine.config.PersistenceSettings;
 import dev.millrace.engine.config.ReplicationSettings;
+import dev.millrace.engine.replication.attached.ReplicationOptions;
 import java.util.concurrent.TimeUnit;
 
 /**

@@ -3,7 +3,7 @@ package dev.millrace.engine.limits;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.following.RoleGuard;
 import dev.millrace.engine.pipeline.Gatekeeper;
-import dev.millrace.engine.replication.PromotedStandby;
+import dev.millrace.engine.replication.role.PromotedStandby;
 import org.jspecify.annotations.Nullable;
 
 /**

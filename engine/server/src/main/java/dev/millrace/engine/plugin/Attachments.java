@@ -1,8 +1,8 @@
 package dev.millrace.engine.plugin;
 
-import dev.millrace.engine.replication.Replica;
-import dev.millrace.engine.replication.ReplicaLinks;
-import dev.millrace.engine.replication.ResyncAudit;
+import dev.millrace.engine.replication.attached.Replica;
+import dev.millrace.engine.replication.attached.ResyncAudit;
+import dev.millrace.engine.replication.resync.ReplicaLinks;
 import java.util.Iterator;
 import java.util.List;
 

@@ -10,7 +10,7 @@ import dev.millrace.engine.pipeline.Share;
 import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.pipeline.Slices;
 import dev.millrace.engine.pipeline.Slices.Task;
-import dev.millrace.engine.replication.FullSyncs;
+import dev.millrace.engine.replication.resync.FullSyncs;
 import java.util.List;
 
 /**

@@ -34,7 +34,7 @@ import dev.millrace.engine.plugin.Membership;
 import dev.millrace.engine.pubsub.MessageRoute;
 import dev.millrace.engine.pubsub.Messaging;
 import dev.millrace.engine.pubsub.PubSubCommands;
-import dev.millrace.engine.replication.Role;
+import dev.millrace.engine.replication.role.Role;
 import dev.millrace.engine.tracking.TrackingCommands;
 import java.io.IOException;
 import java.util.ArrayList;

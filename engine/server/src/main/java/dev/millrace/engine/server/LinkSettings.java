@@ -4,7 +4,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.following.ConfiguredLink;
 import dev.millrace.engine.following.link.MasterCheck;
 import dev.millrace.engine.net.Machine;
-import dev.millrace.engine.replication.Consensus;
+import dev.millrace.engine.replication.resync.Consensus;
 import java.util.function.Supplier;
 
 /** The settings of this server's link to its master, including the client port to announce. */

@@ -3,7 +3,7 @@ package dev.millrace.engine.server;
 import dev.millrace.engine.admin.ClusterShutdown;
 import dev.millrace.engine.admin.OffExecutor;
 import dev.millrace.engine.plugin.Membership;
-import dev.millrace.engine.replication.Role;
+import dev.millrace.engine.replication.role.Role;
 
 /**
  * Connects SHUTDOWN to the cluster plugin's failover. The failover blocks, so it runs on a

@@ -18,7 +18,7 @@ import dev.millrace.engine.pipeline.ExecutorLoop;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.Ticks;
 import dev.millrace.engine.pubsub.Outbox;
-import dev.millrace.engine.replication.ReplicaLinks;
+import dev.millrace.engine.replication.resync.ReplicaLinks;
 import dev.millrace.engine.tracking.Tracking;
 import java.util.List;
 

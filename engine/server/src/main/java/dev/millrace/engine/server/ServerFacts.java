@@ -8,7 +8,7 @@ import dev.millrace.engine.config.Release;
 import dev.millrace.engine.persistence.rdb.Snapshots;
 import dev.millrace.engine.plugin.Membership;
 import dev.millrace.engine.process.Supervision;
-import dev.millrace.engine.replication.ReplicaLinks;
+import dev.millrace.engine.replication.resync.ReplicaLinks;
 import dev.millrace.engine.warmup.WarmUp;
 import java.util.Locale;
 import java.util.Map;

@@ -11,7 +11,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.process.Supervision;
-import dev.millrace.engine.replication.ReplicaLinks;
+import dev.millrace.engine.replication.resync.ReplicaLinks;
 import dev.millrace.engine.warmup.WarmUp;
 import java.util.ArrayList;
 import java.util.List;

@@ -32,7 +32,7 @@ import dev.millrace.engine.recovery.RdbAux;
 import dev.millrace.engine.recovery.RdbHistory;
 import dev.millrace.engine.recovery.RedisLog;
 import dev.millrace.engine.recovery.stream.UnitScanner;
-import dev.millrace.engine.replication.PromotedMark;
+import dev.millrace.engine.replication.role.PromotedMark;
 import dev.millrace.engine.snapshot.Archive;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -4,7 +4,7 @@ import dev.millrace.aof.transfer.Transfer;
 import dev.millrace.aof.transfer.TransferTarget;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.net.Connection;
-import dev.millrace.engine.replication.Replica;
+import dev.millrace.engine.replication.attached.Replica;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayDeque;

@@ -4,7 +4,7 @@ import dev.millrace.engine.command.Pauses;
 import dev.millrace.engine.command.Pauses.Reason;
 import dev.millrace.engine.plugin.OwnCommands;
 import dev.millrace.engine.plugin.PluginContext;
-import dev.millrace.engine.replication.LinkStatus;
+import dev.millrace.engine.replication.role.LinkStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

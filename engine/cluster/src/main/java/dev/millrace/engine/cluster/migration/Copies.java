@@ -16,7 +16,7 @@ import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.plugin.OwnCommands;
 import dev.millrace.engine.plugin.PluginContext;
-import dev.millrace.engine.replication.Role;
+import dev.millrace.engine.replication.role.Role;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;

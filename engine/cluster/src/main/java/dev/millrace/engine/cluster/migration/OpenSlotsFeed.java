@@ -11,7 +11,7 @@ import dev.millrace.engine.command.generic.SlotDeletion;
 import dev.millrace.engine.plugin.Attachments;
 import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.plugin.TaggedPing;
-import dev.millrace.engine.replication.LinkStatus;
+import dev.millrace.engine.replication.role.LinkStatus;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;

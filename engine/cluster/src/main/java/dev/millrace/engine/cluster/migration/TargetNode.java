@@ -13,7 +13,7 @@ import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.RequestBuffer;
-import dev.millrace.engine.replication.Replica;
+import dev.millrace.engine.replication.attached.Replica;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.concurrent.CancellationException;

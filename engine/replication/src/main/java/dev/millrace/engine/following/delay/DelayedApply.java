@@ -7,7 +7,7 @@ import dev.millrace.engine.persistence.stream.DatasetPosition;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.recovery.stream.StreamBatch;
 import dev.millrace.engine.recovery.stream.UnsupportedCommandException;
-import dev.millrace.engine.replication.ApplyControl;
+import dev.millrace.engine.replication.command.ApplyControl;
 import java.io.IOException;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;

@@ -17,7 +17,7 @@ import dev.millrace.engine.following.link.MasterConnection;
 import dev.millrace.engine.following.link.MasterLinkSettings;
 import dev.millrace.engine.persistence.stream.WriteTimes;
 import dev.millrace.engine.recovery.WriteTimesFile;
-import dev.millrace.engine.replication.Coverage.FetchState;
+import dev.millrace.engine.replication.absent.Coverage.FetchState;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;

@@ -6,7 +6,7 @@ import dev.millrace.backlog.Cooldown;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.config.ReplicaOf;
-import dev.millrace.engine.replication.LinkStatus;
+import dev.millrace.engine.replication.role.LinkStatus;
 import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.millrace.engine.following.link;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.net.SocketLayer;
-import dev.millrace.engine.replication.ReplicaList;
+import dev.millrace.engine.replication.absent.ReplicaList;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 

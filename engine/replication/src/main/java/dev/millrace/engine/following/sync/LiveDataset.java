@@ -11,7 +11,7 @@ import dev.millrace.engine.following.queue.MasterStreamQueue;
 import dev.millrace.engine.following.queue.ReplicaPosition;
 import dev.millrace.engine.keyspace.UserData;
 import dev.millrace.engine.persistence.lifecycle.AofLifeCycle;
-import dev.millrace.engine.replication.ReplicaLinks;
+import dev.millrace.engine.replication.resync.ReplicaLinks;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.BooleanSupplier;

@@ -11,7 +11,7 @@ import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.persistence.lifecycle.AofLifeCycle;
 import dev.millrace.engine.persistence.stream.CurrentAof;
-import dev.millrace.engine.replication.ReplicaLinks;
+import dev.millrace.engine.replication.resync.ReplicaLinks;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -3,7 +3,7 @@ package dev.millrace.engine.simulation.failover;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.pipeline.ReplicationStream;
-import dev.millrace.engine.replication.Role;
+import dev.millrace.engine.replication.role.Role;
 import dev.millrace.engine.server.Insight;
 import dev.millrace.engine.simulation.InvariantViolation;
 import dev.millrace.engine.simulation.machine.Service;

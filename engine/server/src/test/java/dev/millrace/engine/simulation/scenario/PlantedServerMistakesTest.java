@@ -46,7 +46,7 @@ class PlantedServerMistakesTest {
 
   private static final Consumer<CodeBuilder> CLOSE_REPLICAS =
       code -> {
-        ClassDesc owner = ClassDesc.of("dev.millrace.engine.replication.ReplicaLinks");
+        ClassDesc owner = ClassDesc.of("dev.millrace.engine.replication.resync.ReplicaLinks");
         code.aload(0).invokevirtual(owner, "closeReplicas", MethodTypeDesc.ofDescriptor("()V"));
         code.return_();
       };
@@ -100,7 +100,8 @@ class PlantedServerMistakesTest {
     REPLIES_DO_NOT_WAIT_FOR_REPLICAS(
         "before the replica's socket",
         DEFAULT_SEEDS,
-        new Mutation("engine.replication.ReplicaSender", "precedeReplies", CodeBuilder::return_)),
+        new Mutation(
+            "engine.replication.attached.ReplicaSender", "precedeReplies", CodeBuilder::return_)),
     REPLIES_WAIT_FOR_A_HUNG_DISK_UNDER_NO(
         "holds a reply",
         SEEDS_MAX,
@@ -108,7 +109,7 @@ class PlantedServerMistakesTest {
     A_DEMOTION_DROPS_THE_END_OF_THE_STREAM(
         "withholds an acknowledged write",
         DEFAULT_SEEDS,
-        new Mutation("engine.replication.ReplicaLinks", "finishReplicas", CLOSE_REPLICAS)),
+        new Mutation("engine.replication.resync.ReplicaLinks", "finishReplicas", CLOSE_REPLICAS)),
     RECOVERY_IGNORES_TRANSACTIONS(
         "a part of a command or of a transaction",
         DEFAULT_SEEDS,
@@ -138,7 +139,9 @@ class PlantedServerMistakesTest {
         "although it could",
         DEFAULT_SEEDS,
         new Mutation(
-            "engine.replication.BaseResumptions", "pinned", code -> code.aconst_null().areturn())),
+            "engine.replication.resync.BaseResumptions",
+            "pinned",
+            code -> code.aconst_null().areturn())),
     A_MASTER_FORGETS_A_PROVISIONAL_IDENTITY(
         "although it could",
         DEFAULT_SEEDS,
@@ -151,7 +154,7 @@ class PlantedServerMistakesTest {
     REPLICAS_ARE_SENT_WHAT_THE_JOURNAL_HAS_NOT_WRITTEN(
         "what the AOF does not have",
         DEFAULT_SEEDS,
-        new Mutation("engine.replication.Feeder", "limit", NO_LIMIT)),
+        new Mutation("engine.replication.attached.Feeder", "limit", NO_LIMIT)),
     INCR_SKIPS_THE_SNAPSHOT(
         "has saved .* other data than the model",
         DEFAULT_SEEDS,
@@ -163,7 +166,8 @@ class PlantedServerMistakesTest {
     WAITAOF_IGNORES_THE_FSYNC(
         "replies to WAITAOF before the fsync",
         DEFAULT_SEEDS,
-        new Mutation("engine.replication.WriteWaits$DurableWait", "isLocallyDurable", TRUE)),
+        new Mutation(
+            "engine.replication.attached.WriteWaits$DurableWait", "isLocallyDurable", TRUE)),
     RETENTION_IGNORES_THE_POSITIONS_OF_REPLICAS(
         "deletes .* needs from",
         DEFAULT_SEEDS,
