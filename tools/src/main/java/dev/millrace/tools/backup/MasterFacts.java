@@ -1,7 +1,7 @@
 package dev.millrace.tools.backup;
 
 import dev.millrace.aof.files.FileErrors;
-import dev.millrace.engine.following.link.StockMaster;
+import dev.millrace.engine.following.connection.StockMaster;
 import dev.millrace.engine.keyspace.LaterType;
 import dev.millrace.engine.keyspace.SourceFacts;
 import dev.millrace.engine.snapshot.RdbWithAux;

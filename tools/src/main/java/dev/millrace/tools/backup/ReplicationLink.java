@@ -7,7 +7,7 @@ import dev.millrace.aof.zstd.EnvelopeReader;
 import dev.millrace.aof.zstd.StreamInput;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.client.Reply;
-import dev.millrace.engine.following.link.MasterHandshake;
+import dev.millrace.engine.following.connection.MasterHandshake;
 import dev.millrace.tools.backup.target.NewBase;
 import dev.millrace.tools.resp.RespConnection;
 import java.io.IOException;

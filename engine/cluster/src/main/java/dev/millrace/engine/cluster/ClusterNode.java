@@ -22,7 +22,7 @@ import dev.millrace.engine.command.KeyWait;
 import dev.millrace.engine.command.SentKeys;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
-import dev.millrace.engine.following.link.MasterCheck;
+import dev.millrace.engine.following.connection.MasterCheck;
 import dev.millrace.engine.pipeline.SlotCheck;
 import dev.millrace.engine.plugin.Membership;
 import dev.millrace.engine.plugin.PluginContext;

@@ -3,7 +3,7 @@ package dev.millrace.engine.cluster;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.config.Config;
-import dev.millrace.engine.following.link.MasterCheck;
+import dev.millrace.engine.following.connection.MasterCheck;
 import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.plugin.Membership;

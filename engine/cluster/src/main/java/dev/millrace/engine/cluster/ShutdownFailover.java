@@ -7,7 +7,7 @@ import dev.millrace.engine.cluster.state.Node;
 import dev.millrace.engine.cluster.wire.NodeFlag;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
-import dev.millrace.engine.following.link.MasterConnection;
+import dev.millrace.engine.following.connection.MasterConnection;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.plugin.PluginContext;
 import java.io.IOException;

@@ -7,7 +7,7 @@ import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.cluster.MasterGuard.MasterInfo;
 import dev.millrace.engine.cluster.state.MasterData.Finding;
 import dev.millrace.engine.following.link.MasterHistory;
-import dev.millrace.engine.following.link.StreamTail;
+import dev.millrace.engine.following.vetting.StreamTail;
 import dev.millrace.engine.promotion.LostDataRule.Dataset;
 import dev.millrace.engine.promotion.LostDataRule.Start;
 import java.util.SplittableRandom;

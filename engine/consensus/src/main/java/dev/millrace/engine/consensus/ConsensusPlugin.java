@@ -6,7 +6,7 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.config.Config;
-import dev.millrace.engine.following.link.MasterCheck;
+import dev.millrace.engine.following.connection.MasterCheck;
 import dev.millrace.engine.pipeline.Gatekeeper;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.plugin.Plugin;

@@ -4,7 +4,7 @@ import dev.millrace.engine.client.ErrorTexts;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.consensus.member.Message;
 import dev.millrace.engine.consensus.member.Verdict;
-import dev.millrace.engine.following.link.MasterConnection;
+import dev.millrace.engine.following.connection.MasterConnection;
 import dev.millrace.engine.plugin.PluginContext;
 import java.io.IOException;
 import java.util.function.Consumer;

@@ -3,7 +3,7 @@ package dev.millrace.engine.consensus;
 import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
-import dev.millrace.engine.following.link.MasterConnection;
+import dev.millrace.engine.following.connection.MasterConnection;
 import dev.millrace.engine.plugin.PluginContext;
 import java.io.IOException;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.millrace.engine.following;
 
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.following.connection.MasterLinkSettings;
 import dev.millrace.engine.following.delay.DelayAtStart;
-import dev.millrace.engine.following.link.MasterLinkSettings;
 import dev.millrace.engine.net.SocketLayer;
 import dev.millrace.engine.persistence.files.DiskUse;
 import java.nio.file.Path;

@@ -3,8 +3,8 @@ package dev.millrace.engine.following;
 import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.config.ReplicaOf;
+import dev.millrace.engine.following.connection.MasterLinkSettings;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.following.link.MasterLinkSettings;
 import java.util.function.Consumer;
 
 /**

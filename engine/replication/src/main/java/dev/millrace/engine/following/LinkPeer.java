@@ -2,7 +2,7 @@ package dev.millrace.engine.following;
 
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.MasterPeer;
-import dev.millrace.engine.following.link.LinkEnds;
+import dev.millrace.engine.following.connection.LinkEnds;
 import dev.millrace.engine.following.link.MasterLink;
 import org.jspecify.annotations.Nullable;
 

@@ -16,7 +16,7 @@ import dev.millrace.engine.following.link.LinkState;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.PositionProbe;
 import dev.millrace.engine.following.queue.MasterStreamQueue;
-import dev.millrace.engine.following.sync.RollbackProgress;
+import dev.millrace.engine.following.rollback.RollbackProgress;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.promotion.PromotionRequest;
 import dev.millrace.engine.promotion.PromotionRequest.Kind;

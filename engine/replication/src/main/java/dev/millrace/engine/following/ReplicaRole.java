@@ -11,7 +11,7 @@ import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.queue.MasterStreamQueue;
 import dev.millrace.engine.following.queue.ReplicaPosition;
-import dev.millrace.engine.following.sync.LostMaster;
+import dev.millrace.engine.following.vetting.LostMaster;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.promotion.ReplicaFacts;
 import dev.millrace.engine.promotion.ReplicaFacts.Content;

@@ -7,7 +7,7 @@ import dev.millrace.engine.command.Interception;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.Declarations;
 import dev.millrace.engine.config.Mode;
-import dev.millrace.engine.following.link.MasterCheck;
+import dev.millrace.engine.following.connection.MasterCheck;
 import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.pipeline.Gatekeeper;
 import dev.millrace.engine.pipeline.Periodic;

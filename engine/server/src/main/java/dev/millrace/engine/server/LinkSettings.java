@@ -2,7 +2,7 @@ package dev.millrace.engine.server;
 
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.following.ConfiguredLink;
-import dev.millrace.engine.following.link.MasterCheck;
+import dev.millrace.engine.following.connection.MasterCheck;
 import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.replication.resync.Consensus;
 import java.util.function.Supplier;

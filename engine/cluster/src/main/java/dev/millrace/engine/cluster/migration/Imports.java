@@ -6,7 +6,7 @@ import dev.millrace.engine.cluster.state.Cluster;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.config.Config;
-import dev.millrace.engine.following.link.MasterLinkSettings;
+import dev.millrace.engine.following.connection.MasterLinkSettings;
 import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.ArrayDeque;

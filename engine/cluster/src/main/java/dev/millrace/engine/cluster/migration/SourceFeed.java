@@ -1,10 +1,10 @@
 package dev.millrace.engine.cluster.migration;
 
 import dev.millrace.backlog.ReplicationId;
-import dev.millrace.engine.following.link.MasterConnection;
+import dev.millrace.engine.following.connection.MasterConnection;
+import dev.millrace.engine.following.connection.StockMaster;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.following.link.StockMaster;
 import dev.millrace.engine.following.link.UnloadableRdbException;
 import dev.millrace.engine.rewrite.CommandWriter;
 import dev.millrace.engine.snapshot.RdbFormatException;

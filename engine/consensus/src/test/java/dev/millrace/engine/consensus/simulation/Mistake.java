@@ -202,7 +202,7 @@ enum Mistake {
 
   /** {@code master.request(command(hello)); return Verdict.OK} */
   private static void ignoreVerdict(CodeBuilder code) {
-    ClassDesc master = ClassDesc.of("dev.millrace.engine.following.link.MasterConnection");
+    ClassDesc master = ClassDesc.of("dev.millrace.engine.following.connection.MasterConnection");
     ClassDesc strings = CD_String.arrayType();
     code.aload(0).aload(1);
     code.invokestatic(

@@ -3,7 +3,7 @@ package dev.millrace.engine.following.history;
 import dev.millrace.aof.fetch.SegmentImport;
 import dev.millrace.aof.transfer.SegmentProtocol;
 import dev.millrace.aof.zstd.StreamInput;
-import dev.millrace.engine.following.link.MasterConnection;
+import dev.millrace.engine.following.connection.MasterConnection;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 

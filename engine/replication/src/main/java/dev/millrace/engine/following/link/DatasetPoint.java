@@ -1,6 +1,8 @@
 package dev.millrace.engine.following.link;
 
 import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.following.connection.MasterConnection;
+import dev.millrace.engine.following.connection.MasterHandshake;
 import java.io.IOException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

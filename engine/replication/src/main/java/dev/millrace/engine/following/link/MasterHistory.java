@@ -3,6 +3,7 @@ package dev.millrace.engine.following.link;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.info.ReplicationStatus;
+import dev.millrace.engine.following.connection.MasterConnection;
 import dev.millrace.engine.promotion.LostDataRule;
 import java.io.IOException;
 import java.util.Map;

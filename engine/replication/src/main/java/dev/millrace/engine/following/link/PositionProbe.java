@@ -4,6 +4,8 @@ import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.core.DataAge;
+import dev.millrace.engine.following.connection.MasterConnection;
+import dev.millrace.engine.following.connection.MasterLinkSettings;
 import dev.millrace.engine.replication.absent.ReplicaList;
 import dev.millrace.engine.replication.role.LinkStatus;
 import java.io.IOException;

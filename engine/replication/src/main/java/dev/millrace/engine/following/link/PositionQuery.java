@@ -4,6 +4,7 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.core.StreamPosition;
+import dev.millrace.engine.following.connection.MasterConnection;
 import dev.millrace.engine.replication.absent.ReplicaList;
 import java.io.IOException;
 import java.util.List;

@@ -1,6 +1,8 @@
 package dev.millrace.engine.following.link;
 
 import dev.millrace.aof.zstd.StreamInput;
+import dev.millrace.engine.following.connection.MasterConnection;
+import dev.millrace.engine.following.connection.MasterLinkSettings;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;

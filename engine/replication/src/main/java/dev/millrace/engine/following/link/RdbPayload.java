@@ -1,6 +1,7 @@
 package dev.millrace.engine.following.link;
 
 import dev.millrace.aof.resync.BaseTrailer;
+import dev.millrace.engine.following.connection.MasterConnection;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;

@@ -5,6 +5,7 @@ import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.following.history.BaseFirst;
 import dev.millrace.engine.following.history.BaseFirstObstacles;
 import dev.millrace.engine.following.link.MasterHistory;
+import dev.millrace.engine.following.vetting.LostMaster;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.recovery.RdbHistory;
 import dev.millrace.engine.snapshot.RdbReader;

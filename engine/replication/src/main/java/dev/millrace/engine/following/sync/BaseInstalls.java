@@ -1,6 +1,7 @@
 package dev.millrace.engine.following.sync;
 
 import dev.millrace.engine.following.history.BaseFirst;
+import dev.millrace.engine.following.vetting.LostMaster;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 
 /** Chooses the {@link BaseInstall} for what a master has announced. */

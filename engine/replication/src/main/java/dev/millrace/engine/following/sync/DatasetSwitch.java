@@ -39,7 +39,7 @@ public final class DatasetSwitch {
    * @param history the replication IDs after the switch
    * @param incomplete whether the dataset lacks the master's earlier keys (repl-sync-less)
    */
-  record Next(
+  public record Next(
       IncomingDataset content,
       List<byte[]> libraries,
       long offset,
@@ -48,7 +48,7 @@ public final class DatasetSwitch {
       boolean incomplete) {}
 
   /** The AOF of the new dataset, which replaces the current AOF. */
-  interface ReplacementAof {
+  public interface ReplacementAof {
     /** The AOF to be replaced, or null if there is none. */
     @Nullable SegmentedLog oldLog();
 
@@ -113,7 +113,7 @@ public final class DatasetSwitch {
    *
    * @throws IOException if the new dataset could not be installed, or its AOF could not be started
    */
-  void run(MasterLink link, ReplacementAof log, Next next)
+  public void run(MasterLink link, ReplacementAof log, Next next)
       throws IOException, InterruptedException {
     if (!next.libraries().isEmpty()) {
       liveDataset.loadLua();

@@ -17,10 +17,10 @@ import java.util.function.LongSupplier;
  *
  * <p>Owned by: the master link thread, and by the executor during the swap.
  */
-final class IncomingDataset implements AutoCloseable {
+public final class IncomingDataset implements AutoCloseable {
 
   final SlabAllocator memory;
-  final Keyspace keyspace;
+  public final Keyspace keyspace;
   private final ValueTypes types;
 
   /**
@@ -28,7 +28,7 @@ final class IncomingDataset implements AutoCloseable {
    *
    * @param policy the live dataset's eviction policy, which determines how key accesses are tracked
    */
-  IncomingDataset(Environment environment, Config config, EvictionPolicy policy) {
+  public IncomingDataset(Environment environment, Config config, EvictionPolicy policy) {
     this(environment, config, policy, environment::currentTimeMillis);
   }
 
@@ -46,7 +46,7 @@ final class IncomingDataset implements AutoCloseable {
   }
 
   /** Lets the executor thread take over this dataset's allocator. */
-  void handOver() {
+  public void handOver() {
     memory.handOver();
   }
 

@@ -16,13 +16,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by: the master link thread, and then the thread that reads the RDB.
  */
-final class IncomingRdb implements ReadableByteChannel {
+public final class IncomingRdb implements ReadableByteChannel {
   private final ReadableByteChannel source;
   private ByteBuffer head = ByteBuffer.allocate(0);
   private @Nullable ByteArrayOutputStream recording;
   private @Nullable IOException failure;
 
-  IncomingRdb(ReadableByteChannel source) {
+  public IncomingRdb(ReadableByteChannel source) {
     this.source = source;
   }
 
@@ -33,7 +33,7 @@ final class IncomingRdb implements ReadableByteChannel {
    * @param isStock whether Redis or Valkey wrote the RDB. Their figure includes the backlog and the
    *     buffers of clients, and is for other data structures
    */
-  long datasetBytes(boolean isStock) {
+  public long datasetBytes(boolean isStock) {
     ByteArrayOutputStream seen = new ByteArrayOutputStream();
     recording = seen;
     try (RdbReader reader = new RdbReader(this, 1, false)) {

@@ -97,7 +97,7 @@ public final class LiveDataset {
    * Enters the loading state for a rollback, and cancels any running snapshot. No further snapshot
    * of the current dataset is started. Returns false if the link is no longer current.
    */
-  boolean beginRollback(MasterLink from, Loading.Kind kind) {
+  public boolean beginRollback(MasterLink from, Loading.Kind kind) {
     boolean isCurrent = beginLoading(from, kind, -1);
     if (isCurrent) {
       datasets.quiesce();
@@ -109,7 +109,7 @@ public final class LiveDataset {
    * Whether snapshots and delayed replication have stopped using the AOF. The journal thread may
    * still be writing to it.
    */
-  boolean isLogFree() {
+  public boolean isLogFree() {
     return !isLogInUse.getAsBoolean();
   }
 
@@ -117,7 +117,7 @@ public final class LiveDataset {
    * Reports the bytes read and the memory used by the loaded keys. Called on the master link
    * thread.
    */
-  void progressed(long bytes, long memory) {
+  public void progressed(long bytes, long memory) {
     loading.progressed(bytes, memory);
   }
 
@@ -128,7 +128,7 @@ public final class LiveDataset {
    * @param emptyDataset an empty dataset, which is swapped with the live one. Afterwards it holds
    *     the old keys, and the caller must free them
    */
-  boolean empty(MasterLink from, IncomingDataset emptyDataset, long bytes) {
+  public boolean empty(MasterLink from, IncomingDataset emptyDataset, long bytes) {
     if (!beginLoading(from, Loading.Kind.BLOCKING, bytes)) {
       return false;
     }
@@ -233,7 +233,7 @@ public final class LiveDataset {
   }
 
   /** Leaves the loading state, whether the load succeeded or failed. */
-  void endLoading(MasterLink from) {
+  public void endLoading(MasterLink from) {
     if (link.is(from)) {
       loading.end();
     }

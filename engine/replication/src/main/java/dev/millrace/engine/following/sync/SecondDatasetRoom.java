@@ -16,10 +16,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class SecondDatasetRoom {
   /** The size of a dataset that only a load can tell. */
-  static final long UNKNOWN = -1;
+  public static final long UNKNOWN = -1;
 
   /** Memory that a load must leave to the rest of the system. */
-  static final long RESERVE_BYTES = 48L << 20;
+  public static final long RESERVE_BYTES = 48L << 20;
 
   /** What a load takes besides its dataset: buffers, and slabs that are not full. */
   static final long OVERHEAD_BYTES = 16L << 20;
@@ -42,7 +42,7 @@ public final class SecondDatasetRoom {
    * Whether to load a dataset of {@code wantedBytes} alongside the current one. One of {@link
    * #UNKNOWN} size is tried.
    */
-  boolean hasRoomFor(long wantedBytes) {
+  public boolean hasRoomFor(long wantedBytes) {
     // An empty dataset may be that of a master that lost its data. It must not cause a flush.
     if (wantedBytes == 0 || (!ranOutOfMemory && fits(wantedBytes))) {
       return true;
@@ -72,7 +72,7 @@ public final class SecondDatasetRoom {
    * @param loadedBytes supplies the memory that the new dataset has allocated
    * @throws NoRoomException if the load would take the reserve; the next one is then in place
    */
-  <T> T watch(LongSupplier loadedBytes, MemoryWatch.Job<T> load) throws IOException {
+  public <T> T watch(LongSupplier loadedBytes, MemoryWatch.Job<T> load) throws IOException {
     long atStart = availableBytes.getAsLong();
     try {
       return MemoryWatch.run(
@@ -99,7 +99,7 @@ public final class SecondDatasetRoom {
    * Records that a dataset was loaded successfully, which undoes {@link #onOutOfMemory()}. The next
    * load may try again to hold two datasets in memory.
    */
-  void onLoadSucceeded() {
+  public void onLoadSucceeded() {
     ranOutOfMemory = false;
   }
 }

@@ -7,6 +7,7 @@ import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.config.ConfigException;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
+import dev.millrace.engine.following.vetting.LostMaster;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;

@@ -12,6 +12,7 @@ import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
+import dev.millrace.engine.following.vetting.LostMaster;
 import dev.millrace.engine.persistence.lifecycle.StreamOnDisk;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

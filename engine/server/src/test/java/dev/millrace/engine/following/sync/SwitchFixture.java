@@ -37,12 +37,12 @@ import org.junit.jupiter.api.io.TempDir;
  * A fixture for tests that replace a replica's dataset, replication stream and AOF. No server runs:
  * the test thread acts as the executor, and a second thread acts as the master link.
  */
-abstract class SwitchFixture {
-  static final long MB = 1 << 20;
+public abstract class SwitchFixture {
+  public static final long MB = 1 << 20;
 
-  @TempDir Path directory;
-  final FollowerParts parts = new FollowerParts();
-  final Loading loading = parts.core.loading();
+  @TempDir public Path directory;
+  public final FollowerParts parts = new FollowerParts();
+  public final Loading loading = parts.core.loading();
   final Scripting scripts = parts.core.scripts();
   private final Messaging messaging =
       new Messaging(parts.dataset.clientMemory, parts.clients, parts.config, () -> 0);
@@ -54,21 +54,21 @@ abstract class SwitchFixture {
           messaging.outbox(),
           () -> 0,
           new SplittableRandom(1));
-  final AofLifeCycle lifeCycle = parts.storage.lifeCycle();
-  final MasterLink link = FollowerParts.newLink();
-  boolean isLogInUse;
-  int inUseChecks;
+  public final AofLifeCycle lifeCycle = parts.storage.lifeCycle();
+  public final MasterLink link = FollowerParts.newLink();
+  public boolean isLogInUse;
+  public int inUseChecks;
 
-  final ExecutorCalls executor = new ExecutorCalls(parts.requests);
-  LiveDataset liveDataset;
-  DatasetSwitch switching;
+  public final ExecutorCalls executor = new ExecutorCalls(parts.requests);
+  public LiveDataset liveDataset;
+  public DatasetSwitch switching;
 
   private boolean isLogInUse() {
     inUseChecks++;
     return isLogInUse;
   }
 
-  final ReplicationHistory history() {
+  public final ReplicationHistory history() {
     return parts.replication.history();
   }
 
@@ -107,20 +107,20 @@ abstract class SwitchFixture {
     parts.close();
   }
 
-  final SegmentedLog openLog() throws IOException {
+  public final SegmentedLog openLog() throws IOException {
     SegmentedLog log = AofSettings.open(Environment.SYSTEM, parts.config);
     lifeCycle.resume(log);
     return log;
   }
 
-  final void replicate(String word) throws IOException {
+  public final void replicate(String word) throws IOException {
     byte[] sent = FollowerParts.bytes("NOTE " + word);
     parts.apply(sent);
     parts.stream.publish();
   }
 
   /** An RDB whose values are zeros, which take about a hundredth of their length in the file. */
-  static byte[] rdbOfZeros(int keys, long valueBytes, long usedMemory) throws IOException {
+  public static byte[] rdbOfZeros(int keys, long valueBytes, long usedMemory) throws IOException {
     return rdbOfZeros(keys, valueBytes, usedMemory, true);
   }
 
@@ -148,7 +148,7 @@ abstract class SwitchFixture {
     parts.stream.publish();
   }
 
-  final void roundsUntil(BooleanSupplier reached) {
+  public final void roundsUntil(BooleanSupplier reached) {
     await()
         .pollInSameThread()
         .pollInterval(Duration.ofMillis(1))
@@ -158,7 +158,7 @@ abstract class SwitchFixture {
         });
   }
 
-  final void finish(CompletableFuture<?> work) {
+  public final void finish(CompletableFuture<?> work) {
     roundsUntil(work::isDone);
     round();
   }

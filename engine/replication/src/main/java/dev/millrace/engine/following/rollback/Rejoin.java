@@ -1,4 +1,4 @@
-package dev.millrace.engine.following.sync;
+package dev.millrace.engine.following.rollback;
 
 import dev.millrace.backlog.DivergencePoint;
 import dev.millrace.backlog.ReplicationHistory;

@@ -1,14 +1,14 @@
-package dev.millrace.engine.following.sync;
+package dev.millrace.engine.following.vetting;
 
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.following.age.AgeWatch;
-import dev.millrace.engine.following.link.MasterConnection;
+import dev.millrace.engine.following.connection.MasterConnection;
+import dev.millrace.engine.following.connection.StockMaster;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.PositionQuery;
-import dev.millrace.engine.following.link.StockMaster;
 import dev.millrace.engine.keyspace.SourceFacts;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.promotion.LostDataRule.Start;

@@ -1,4 +1,4 @@
-package dev.millrace.engine.following.sync;
+package dev.millrace.engine.following.vetting;
 
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
@@ -95,7 +95,7 @@ public final class LostMaster {
    *
    * @param keys number of keys in that dataset
    */
-  @Nullable String refusalOfDataset(MasterLink from, MasterHistory master, long keys) {
+  public @Nullable String refusalOfDataset(MasterLink from, MasterHistory master, long keys) {
     if (!isUnrelated(master)
         || LostDataRule.judge(master.dataset(keys), Start.UNKNOWN, own(), _ -> true)
             != Verdict.FOREIGN) {

@@ -1,4 +1,4 @@
-package dev.millrace.engine.following.sync;
+package dev.millrace.engine.following.vetting;
 
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.following.link.MasterLink;

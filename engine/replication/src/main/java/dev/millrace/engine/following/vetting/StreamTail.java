@@ -1,4 +1,4 @@
-package dev.millrace.engine.following.link;
+package dev.millrace.engine.following.vetting;
 
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.read.SegmentPiece;

@@ -1,4 +1,4 @@
-package dev.millrace.engine.following.link;
+package dev.millrace.engine.following.connection;
 
 /**
  * The endpoints of a master connection. Immutable and thread-safe.

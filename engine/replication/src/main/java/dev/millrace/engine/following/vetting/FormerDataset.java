@@ -1,12 +1,11 @@
-package dev.millrace.engine.following.sync;
+package dev.millrace.engine.following.vetting;
 
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.config.Config;
-import dev.millrace.engine.following.link.MasterCheck;
+import dev.millrace.engine.following.connection.MasterCheck;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.following.link.StreamTail;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.persistence.rdb.ReplacedDatasets;

@@ -1,4 +1,4 @@
-package dev.millrace.engine.following.link;
+package dev.millrace.engine.following.connection;
 
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.net.Machine;

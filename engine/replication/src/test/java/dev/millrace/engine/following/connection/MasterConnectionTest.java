@@ -1,4 +1,4 @@
-package dev.millrace.engine.following.link;
+package dev.millrace.engine.following.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

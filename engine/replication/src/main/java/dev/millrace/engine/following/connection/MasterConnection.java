@@ -1,4 +1,4 @@
-package dev.millrace.engine.following.link;
+package dev.millrace.engine.following.connection;
 
 import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.backlog.Environment;
@@ -88,7 +88,7 @@ public final class MasterConnection implements MasterHandshake.Requests, AutoClo
     replies = client.replies();
   }
 
-  static MasterConnection to(
+  public static MasterConnection to(
       ReplicaOf master, MasterLinkSettings settings, ReplicationCounters counters)
       throws IOException {
     return new MasterConnection(
@@ -118,7 +118,7 @@ public final class MasterConnection implements MasterHandshake.Requests, AutoClo
   }
 
   /** The connection's addresses, stamped with the current time. */
-  LinkEnds endpoints() {
+  public LinkEnds endpoints() {
     return new LinkEnds(
         NetUtil.toSocketAddressString(client.remoteAddress()),
         NetUtil.toSocketAddressString(client.localAddress()),
@@ -126,7 +126,7 @@ public final class MasterConnection implements MasterHandshake.Requests, AutoClo
   }
 
   /** Sends one command. */
-  void send(String... args) throws IOException {
+  public void send(String... args) throws IOException {
     send(Stream.of(args).map(word -> word.getBytes(StandardCharsets.UTF_8)).toList());
   }
 
@@ -136,7 +136,7 @@ public final class MasterConnection implements MasterHandshake.Requests, AutoClo
   }
 
   /** Sends an empty line as a keepalive during a full sync. */
-  synchronized void keepAlive() throws IOException {
+  public synchronized void keepAlive() throws IOException {
     requests.raw(EMPTY_LINE, 0, EMPTY_LINE.length);
     requests.flush();
   }
@@ -163,12 +163,12 @@ public final class MasterConnection implements MasterHandshake.Requests, AutoClo
   }
 
   /** See {@link MasterHandshake#offerZstd}. */
-  void offerZstd() throws IOException {
+  public void offerZstd() throws IOException {
     MasterHandshake.offerZstd(this);
     hasOfferedZstd = true;
   }
 
-  boolean hasOfferedZstd() {
+  public boolean hasOfferedZstd() {
     return hasOfferedZstd;
   }
 
@@ -220,7 +220,7 @@ public final class MasterConnection implements MasterHandshake.Requests, AutoClo
   }
 
   /** The last unexpected reply that {@link #requestText} received, usually an error. */
-  String lastError() {
+  public String lastError() {
     return lastError;
   }
 
@@ -229,7 +229,7 @@ public final class MasterConnection implements MasterHandshake.Requests, AutoClo
    *
    * @return the elements; empty for any other reply
    */
-  List<String> requestLines(String... args) throws IOException {
+  public List<String> requestLines(String... args) throws IOException {
     String head = request(args);
     return startsShortArray(head) ? lines(head) : List.of();
   }
@@ -271,7 +271,7 @@ public final class MasterConnection implements MasterHandshake.Requests, AutoClo
   }
 
   /** The master's IP address. */
-  String remoteHost() {
+  public String remoteHost() {
     return NetUtil.toAddressString(client.remoteAddress().getAddress());
   }
 
@@ -294,7 +294,7 @@ public final class MasterConnection implements MasterHandshake.Requests, AutoClo
   }
 
   /** Whether the peer has replied on this connection, if only with an error. */
-  boolean hasReplied() {
+  public boolean hasReplied() {
     return hasReplied;
   }
 
@@ -306,7 +306,7 @@ public final class MasterConnection implements MasterHandshake.Requests, AutoClo
   }
 
   /** False once we have closed the connection. May be called from any thread. */
-  boolean isOpen() {
+  public boolean isOpen() {
     return !closed;
   }
 

@@ -1,4 +1,4 @@
-package dev.millrace.engine.following.sync;
+package dev.millrace.engine.following.rollback;
 
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.core.BaseInfo;
@@ -10,6 +10,11 @@ import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.KeyLoadDelay;
 import dev.millrace.engine.following.link.MasterLink;
+import dev.millrace.engine.following.sync.DatasetSwitch;
+import dev.millrace.engine.following.sync.IncomingDataset;
+import dev.millrace.engine.following.sync.IncomingRdb;
+import dev.millrace.engine.following.sync.LiveDataset;
+import dev.millrace.engine.following.sync.SecondDatasetRoom;
 import dev.millrace.engine.memory.MemoryWatch;
 import dev.millrace.engine.persistence.stream.CurrentAof;
 import dev.millrace.engine.pipeline.ExecutorCalls;

@@ -1,4 +1,4 @@
-package dev.millrace.engine.following.sync;
+package dev.millrace.engine.following.rollback;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -16,6 +16,8 @@ import dev.millrace.engine.following.FollowerParts;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.MasterLink.Position;
+import dev.millrace.engine.following.sync.SecondDatasetRoom;
+import dev.millrace.engine.following.sync.SwitchFixture;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;

@@ -1,4 +1,4 @@
-package dev.millrace.engine.following.link;
+package dev.millrace.engine.following.connection;
 
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.resync.BaseTrailer;
@@ -34,7 +34,7 @@ public final class MasterHandshake {
    * @return whether the master agreed to skip the dataset (repl-sync-less)
    * @throws IOException on an I/O error, or with the master's reply if it rejects us
    */
-  static boolean perform(
+  public static boolean perform(
       MasterConnection connection, MasterLinkSettings settings, boolean resumesBases)
       throws IOException {
     String pong = connection.request("PING");
@@ -94,7 +94,7 @@ public final class MasterHandshake {
    * <p>Other masters are unaffected. Redis replies with a harmless error. Millrace sees {@code capa
    * millrace} in the same command, and keeps sending its own format.
    */
-  static void announceVersion(Requests connection) throws IOException {
+  public static void announceVersion(Requests connection) throws IOException {
     String _ = connection.request("REPLCONF", "version", "9.0.0", "capa", "millrace");
   }
 
@@ -120,7 +120,7 @@ public final class MasterHandshake {
     return reply.startsWith("+");
   }
 
-  static void sendOptional(Requests connection, String... args) throws IOException {
+  public static void sendOptional(Requests connection, String... args) throws IOException {
     String reply = connection.request(args);
     if (reply.startsWith("-NOAUTH")) {
       throw MasterRefusal.of("the master refuses replication: ", reply);

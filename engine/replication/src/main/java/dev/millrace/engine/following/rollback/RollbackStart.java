@@ -1,4 +1,4 @@
-package dev.millrace.engine.following.sync;
+package dev.millrace.engine.following.rollback;
 
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.ReplicationHistory;
@@ -7,6 +7,7 @@ import dev.millrace.engine.config.ReplicationSettings.DisklessLoad;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.following.link.MasterLink;
+import dev.millrace.engine.following.sync.LiveDataset;
 import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.persistence.lifecycle.AofLifeCycle;

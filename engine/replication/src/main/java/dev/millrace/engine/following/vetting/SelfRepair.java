@@ -1,11 +1,11 @@
-package dev.millrace.engine.following.sync;
+package dev.millrace.engine.following.vetting;
 
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.config.ReplicationSettings;
 import dev.millrace.engine.core.ReplicaCondition;
+import dev.millrace.engine.following.connection.MasterConnection;
 import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.following.link.LinkState;
-import dev.millrace.engine.following.link.MasterConnection;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.queue.ReplicaPosition;
 import dev.millrace.engine.keyspace.Keyspace;

@@ -1,13 +1,13 @@
-package dev.millrace.engine.following.link;
+package dev.millrace.engine.following.connection;
 
 import java.io.IOException;
 
 /** Turns a master's error reply into a message with the next step. */
-final class MasterRefusal {
+public final class MasterRefusal {
   private MasterRefusal() {}
 
   /** The failure whose message is {@code what}, the reply, and any advice. */
-  static IOException of(String what, String reply) {
+  public static IOException of(String what, String reply) {
     String advice = adviceOn(reply);
     return new IOException(what + reply + (advice.isEmpty() ? "" : " (" + advice + ")"));
   }

@@ -1,4 +1,4 @@
-package dev.millrace.engine.following.link;
+package dev.millrace.engine.following.connection;
 
 import java.io.IOException;
 
