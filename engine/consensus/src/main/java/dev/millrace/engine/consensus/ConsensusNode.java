@@ -16,14 +16,14 @@ import dev.millrace.engine.consensus.member.Message;
 import dev.millrace.engine.consensus.member.NodeIdentity;
 import dev.millrace.engine.consensus.member.NodeStatus;
 import dev.millrace.engine.consensus.member.Verdict;
-import dev.millrace.engine.following.link.MasterCheck;
-import dev.millrace.engine.following.link.MasterConnection;
+import dev.millrace.engine.following.connection.MasterCheck;
+import dev.millrace.engine.following.connection.MasterConnection;
 import dev.millrace.engine.pipeline.CommitOffset;
 import dev.millrace.engine.pipeline.Gatekeeper;
 import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.plugin.ShardRole;
-import dev.millrace.engine.replication.Consensus;
-import dev.millrace.engine.replication.Replica;
+import dev.millrace.engine.replication.attached.Replica;
+import dev.millrace.engine.replication.resync.Consensus;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Locale;
@@ -110,7 +110,7 @@ final class ConsensusNode
   }
 
   private void begin() {
-    SegmentedLog log = server.replication().log().log();
+    SegmentedLog log = server.replication().aof().current();
     boolean isAofComplete = log != null && !log.recovery().fresh() && !log.recovery().tailLost();
     files.run(
         () -> file.begin(isAofComplete, config.consensus.timeout.value()),

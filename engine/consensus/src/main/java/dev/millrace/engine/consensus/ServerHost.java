@@ -16,8 +16,8 @@ import dev.millrace.engine.consensus.member.Profile;
 import dev.millrace.engine.consensus.member.Verdict;
 import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.plugin.ShardRole;
-import dev.millrace.engine.replication.LinkStatus;
-import dev.millrace.engine.replication.Replica;
+import dev.millrace.engine.replication.attached.Replica;
+import dev.millrace.engine.replication.role.LinkStatus;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -322,7 +322,7 @@ final class ServerHost implements Host {
 
   @Override
   public long written() {
-    SegmentedLog log = server.replication().log().log();
+    SegmentedLog log = server.replication().aof().current();
     return log == null ? -1 : log.writtenOffset();
   }
 
@@ -370,7 +370,7 @@ final class ServerHost implements Host {
 
   @Override
   public boolean isDiskFailing() {
-    return server.replication().log().state().isFailing();
+    return server.replication().aof().state().isFailing();
   }
 
   @Override

@@ -11,6 +11,8 @@ import dev.millrace.engine.config.SystemMemory;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.following.age.AgeWatch;
+import dev.millrace.engine.following.connection.MasterCheck;
+import dev.millrace.engine.following.connection.MasterLinkSettings;
 import dev.millrace.engine.following.delay.ApplyLimit;
 import dev.millrace.engine.following.delay.ApplyLimitFile;
 import dev.millrace.engine.following.delay.Delay;
@@ -23,40 +25,38 @@ import dev.millrace.engine.following.history.BaseFirstObstacles;
 import dev.millrace.engine.following.history.HistoryFetch;
 import dev.millrace.engine.following.history.LagReturn;
 import dev.millrace.engine.following.link.CurrentLink;
-import dev.millrace.engine.following.link.MasterCheck;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.following.link.MasterLinkSettings;
 import dev.millrace.engine.following.queue.CatchUpPace;
 import dev.millrace.engine.following.queue.MasterStreamQueue;
 import dev.millrace.engine.following.queue.ReplicaPosition;
 import dev.millrace.engine.following.queue.StreamPipes;
+import dev.millrace.engine.following.rollback.Rejoin;
+import dev.millrace.engine.following.rollback.Rollback;
+import dev.millrace.engine.following.rollback.RollbackProgress;
+import dev.millrace.engine.following.rollback.RollbackStart;
 import dev.millrace.engine.following.state.ConditionFiles;
 import dev.millrace.engine.following.stream.FailedCommands;
 import dev.millrace.engine.following.stream.MasterStream;
 import dev.millrace.engine.following.sync.BaseInstalls;
 import dev.millrace.engine.following.sync.DatasetSwitch;
 import dev.millrace.engine.following.sync.EarlyBase;
-import dev.millrace.engine.following.sync.FormerDataset;
 import dev.millrace.engine.following.sync.FullSyncStarter;
 import dev.millrace.engine.following.sync.KeyspaceSwap;
 import dev.millrace.engine.following.sync.LiveDataset;
-import dev.millrace.engine.following.sync.LostMaster;
-import dev.millrace.engine.following.sync.MasterVetting;
 import dev.millrace.engine.following.sync.PartialBaseKeeper;
-import dev.millrace.engine.following.sync.Rejoin;
-import dev.millrace.engine.following.sync.Rollback;
-import dev.millrace.engine.following.sync.RollbackProgress;
-import dev.millrace.engine.following.sync.RollbackStart;
 import dev.millrace.engine.following.sync.SecondDatasetRoom;
-import dev.millrace.engine.following.sync.SelfRepair;
-import dev.millrace.engine.following.sync.SyncSpace;
-import dev.millrace.engine.persistence.BaseRequests;
-import dev.millrace.engine.persistence.CurrentAof;
-import dev.millrace.engine.persistence.DiskUse;
-import dev.millrace.engine.persistence.ReplacedFiles;
-import dev.millrace.engine.persistence.Snapshots;
+import dev.millrace.engine.following.vetting.FormerDataset;
+import dev.millrace.engine.following.vetting.LostMaster;
+import dev.millrace.engine.following.vetting.MasterVetting;
+import dev.millrace.engine.following.vetting.SelfRepair;
+import dev.millrace.engine.following.vetting.SyncSpace;
 import dev.millrace.engine.persistence.Storage;
-import dev.millrace.engine.persistence.StreamStore;
+import dev.millrace.engine.persistence.files.DiskUse;
+import dev.millrace.engine.persistence.files.ReplacedFiles;
+import dev.millrace.engine.persistence.lifecycle.BaseRequests;
+import dev.millrace.engine.persistence.rdb.Snapshots;
+import dev.millrace.engine.persistence.stream.CurrentAof;
+import dev.millrace.engine.persistence.stream.StreamStore;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.Slice;
@@ -65,11 +65,11 @@ import dev.millrace.engine.recovery.PluginCommands;
 import dev.millrace.engine.recovery.RacingLoad;
 import dev.millrace.engine.recovery.RdbAux;
 import dev.millrace.engine.recovery.RdbHistory;
-import dev.millrace.engine.replication.Failover;
-import dev.millrace.engine.replication.ReplicaLinks;
 import dev.millrace.engine.replication.ReplicasAtShutdown;
-import dev.millrace.engine.replication.Role;
 import dev.millrace.engine.replication.Serving;
+import dev.millrace.engine.replication.resync.ReplicaLinks;
+import dev.millrace.engine.replication.role.Failover;
+import dev.millrace.engine.replication.role.Role;
 import dev.millrace.engine.snapshot.RdbHeader;
 import dev.millrace.engine.tracking.Tracking;
 import java.io.IOException;
@@ -178,16 +178,19 @@ public final class Following implements AutoCloseable {
             applier,
             new StreamIntake(store.stream(), link::acknowledge),
             offset ->
-                new LogReread(store.log(), pipes.fromLog(core.requests()::wake), offset).start(),
+                new LogReread(store.aof(), pipes.fromLog(core.requests()::wake), offset).start(),
             limitFile,
             dataset.clock,
             dataset.clock::fromWall);
     position = new ReplicaPosition(core.condition(), delay);
     queue =
         new MasterStreamQueue(
+            core.environment(),
             link,
             applier,
+            delay,
             position,
+            core.condition(),
             store.stream(),
             clients,
             pipes,
@@ -272,7 +275,7 @@ public final class Following implements AutoCloseable {
 
   private PartialBaseKeeper newPartialBaseKeeper() {
     return new PartialBaseKeeper(
-        storage.store().log(),
+        storage.store().aof(),
         () -> DiskUse.scratchDirectory(core.config().persistence),
         new BackgroundThread(core.jobs(), executor::submit));
   }
@@ -294,7 +297,7 @@ public final class Following implements AutoCloseable {
         link,
         position,
         core.dataset().keyspace,
-        storage.store().log(),
+        storage.store().aof(),
         executor,
         core.clock());
   }
@@ -307,7 +310,7 @@ public final class Following implements AutoCloseable {
       LostMaster lostMaster, MasterCheck masterCheck, PluginCommands plugins) {
     Config config = core.config();
     Dataset dataset = core.dataset();
-    CurrentAof aof = storage.store().log();
+    CurrentAof aof = storage.store().aof();
     Snapshots snapshots = storage.snapshots();
     ReplicaLinks replication = masterSide.replication();
 
@@ -348,18 +351,17 @@ public final class Following implements AutoCloseable {
         link,
         queue,
         position,
-        new LinkFollower.Bases(
-            new FullSyncStarter(
-                config,
-                executor,
-                liveDataset,
-                dataset.keyspace,
-                aof,
-                datasetSwitch,
-                new BaseInstalls(lostMaster, baseFirst),
-                partialBase,
-                room),
-            baseFirst),
+        new FullSyncStarter(
+            config,
+            executor,
+            liveDataset,
+            dataset.keyspace,
+            aof,
+            datasetSwitch,
+            new BaseInstalls(lostMaster, baseFirst),
+            partialBase,
+            room),
+        baseFirst,
         new Rejoin(executor, replication::history, rollback),
         new MasterVetting(
             ageWatch,

@@ -3,20 +3,20 @@ package dev.millrace.engine.following;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.resync.BaseTrailer;
 import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.following.connection.MasterConnection;
 import dev.millrace.engine.following.history.BaseFirst;
 import dev.millrace.engine.following.link.BaseResumer;
 import dev.millrace.engine.following.link.CurrentLink;
-import dev.millrace.engine.following.link.MasterConnection;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.queue.MasterStreamQueue;
 import dev.millrace.engine.following.queue.ReplicaPosition;
 import dev.millrace.engine.following.queue.StreamPace;
+import dev.millrace.engine.following.rollback.Rejoin;
 import dev.millrace.engine.following.sync.FullSyncOffer;
 import dev.millrace.engine.following.sync.FullSyncStarter;
-import dev.millrace.engine.following.sync.MasterVetting;
-import dev.millrace.engine.following.sync.Rejoin;
-import dev.millrace.engine.following.sync.SelfRepair;
+import dev.millrace.engine.following.vetting.MasterVetting;
+import dev.millrace.engine.following.vetting.SelfRepair;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import java.io.IOException;
 import java.util.List;
@@ -29,9 +29,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Runs on: the master link thread.
  */
 final class LinkFollower implements MasterLink.Follower, BaseResumer {
-
-  /** The parts that take a master's base. */
-  record Bases(FullSyncStarter fullSyncs, BaseFirst baseFirst) {}
 
   private final StreamOwnership stream;
   private final CurrentLink link;
@@ -52,7 +49,8 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
       CurrentLink link,
       MasterStreamQueue queue,
       ReplicaPosition position,
-      Bases bases,
+      FullSyncStarter fullSyncs,
+      BaseFirst baseFirst,
       Rejoin rejoin,
       MasterVetting vetting,
       SelfRepair repair,
@@ -61,8 +59,8 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
     this.link = link;
     this.queue = queue;
     this.position = position;
-    this.fullSyncs = bases.fullSyncs();
-    this.baseFirst = bases.baseFirst();
+    this.fullSyncs = fullSyncs;
+    this.baseFirst = baseFirst;
     this.rejoin = rejoin;
     this.vetting = vetting;
     this.repair = repair;

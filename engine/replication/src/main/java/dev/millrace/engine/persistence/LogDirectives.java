@@ -9,6 +9,13 @@ import dev.millrace.engine.config.ConfigException;
 import dev.millrace.engine.config.PersistenceSettings;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.ShutdownProgress;
+import dev.millrace.engine.persistence.lifecycle.AofLifeCycle;
+import dev.millrace.engine.persistence.lifecycle.BaseRequests;
+import dev.millrace.engine.persistence.lifecycle.LogState;
+import dev.millrace.engine.persistence.stream.AofSettings;
+import dev.millrace.engine.persistence.stream.CurrentAof;
+import dev.millrace.engine.persistence.stream.DatasetPosition;
+import dev.millrace.engine.persistence.stream.StreamStore;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.ReplyGate;
 import java.nio.file.Files;
@@ -28,7 +35,7 @@ final class LogDirectives {
 
   private final PersistenceSettings settings;
   private final StreamStore store;
-  private final CurrentAof log;
+  private final CurrentAof aof;
   private final AofLifeCycle lifeCycle;
   private final ReplicationStream stream;
   private final ReplyGate gate;
@@ -48,10 +55,10 @@ final class LogDirectives {
     this.storage = storage;
     this.settings = settings;
     this.store = storage.store();
-    this.log = store.log();
+    this.aof = store.aof();
     this.lifeCycle = storage.lifeCycle();
     this.stream = store.stream();
-    this.gate = storage.replyGate();
+    this.gate = storage.waits().replyGate();
     this.requests = storage.baseRequests();
     this.position = store.position();
     this.call = call;
@@ -71,16 +78,16 @@ final class LogDirectives {
   }
 
   private void holdReplies() {
-    ReplyGate.Until until = AofSettings.replyPolicy(settings);
-    store.repliesWait(until);
-    gate.holdUntil(until);
+    boolean awaitsFsync = AofSettings.repliesAwaitFsync(settings);
+    store.repliesAwaitFsync(awaitsFsync);
+    gate.awaitFsync(awaitsFsync);
   }
 
   private void configure() {
     stream.segmentBytes(lifeCycle.segmentBytes());
     holdReplies();
     LogOptions options = lifeCycle.options();
-    SegmentedLog open = log.log();
+    SegmentedLog open = aof.current();
     if (open != null) {
       // Apply the options directly, in addition to sending the CONFIGURE event below. The AOF
       // writer may be waiting for disk space, and handles no events during that wait.

@@ -4,7 +4,14 @@ import dev.millrace.engine.admin.info.DiskStatus;
 import dev.millrace.engine.admin.info.PersistenceStatus;
 import dev.millrace.engine.config.PersistenceSettings;
 import dev.millrace.engine.core.Dataset;
-import dev.millrace.engine.pipeline.ReplyGate;
+import dev.millrace.engine.persistence.lifecycle.AofLifeCycle;
+import dev.millrace.engine.persistence.lifecycle.BaseRequests;
+import dev.millrace.engine.persistence.lifecycle.Bases;
+import dev.millrace.engine.persistence.lifecycle.LogState;
+import dev.millrace.engine.persistence.rdb.RdbSaves;
+import dev.millrace.engine.persistence.rdb.Snapshots;
+import dev.millrace.engine.persistence.stream.AofSettings;
+import dev.millrace.engine.persistence.stream.CurrentAof;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -22,7 +29,7 @@ final class PersistenceFacts implements PersistenceStatus {
   private final Bases bases;
   private final BaseRequests baseRequests;
   private final AofLifeCycle lifeCycle;
-  private final CurrentAof log;
+  private final CurrentAof aof;
   private final Supplier<DiskStatus> disk;
   private final BooleanSupplier replicasAwaitBase;
 
@@ -33,7 +40,7 @@ final class PersistenceFacts implements PersistenceStatus {
       BaseRequests baseRequests,
       AofLifeCycle lifeCycle,
       Bases bases,
-      CurrentAof log,
+      CurrentAof aof,
       Supplier<DiskStatus> disk,
       BooleanSupplier replicasAwaitBase) {
     this.settings = settings;
@@ -44,7 +51,7 @@ final class PersistenceFacts implements PersistenceStatus {
     this.bases = bases;
     this.baseRequests = baseRequests;
     this.lifeCycle = lifeCycle;
-    this.log = log;
+    this.aof = aof;
     this.disk = disk;
     this.replicasAwaitBase = replicasAwaitBase;
   }
@@ -161,10 +168,10 @@ final class PersistenceFacts implements PersistenceStatus {
 
   @Override
   public boolean isCrashSafe() {
-    return AofSettings.replyPolicy(settings) != ReplyGate.Until.NOW
+    return (AofSettings.repliesAwaitFsync(settings) || settings.writesBeforeReply())
         && lifeCycle.isReadAtStart()
         && !lifeCycle.hasFailed()
-        && !log.require().checks().needsRepair()
+        && !aof.require().checks().needsRepair()
         && !dataset.keyspace.hasLocalWrites();
   }
 
@@ -175,7 +182,7 @@ final class PersistenceFacts implements PersistenceStatus {
 
   @Override
   public long baseBytes() {
-    return log.baseBytes();
+    return aof.baseBytes();
   }
 
   @Override

@@ -15,10 +15,33 @@ import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.StreamPosition;
 import dev.millrace.engine.persistence.Storage;
-import dev.millrace.engine.persistence.StreamStore;
+import dev.millrace.engine.persistence.stream.StreamStore;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.ReplyOrder;
 import dev.millrace.engine.pubsub.MessageRoute;
+import dev.millrace.engine.replication.absent.ReplicaList;
+import dev.millrace.engine.replication.absent.ReplicasFile;
+import dev.millrace.engine.replication.absent.ReplicasOnDisk;
+import dev.millrace.engine.replication.attached.Feeder;
+import dev.millrace.engine.replication.attached.MinReplicas;
+import dev.millrace.engine.replication.attached.ReplicaFeeds;
+import dev.millrace.engine.replication.command.ApplyControl;
+import dev.millrace.engine.replication.command.ForgetCommand;
+import dev.millrace.engine.replication.command.MillraceCommand;
+import dev.millrace.engine.replication.command.ReplicaListCommand;
+import dev.millrace.engine.replication.command.ReplicationCommands;
+import dev.millrace.engine.replication.forecast.AbsenceWatch;
+import dev.millrace.engine.replication.forecast.LagWatch;
+import dev.millrace.engine.replication.forecast.OutageWindow;
+import dev.millrace.engine.replication.forecast.WriteHistoryFile;
+import dev.millrace.engine.replication.resync.FullSyncs;
+import dev.millrace.engine.replication.resync.MemorySyncs;
+import dev.millrace.engine.replication.resync.PromotableStockReplicas;
+import dev.millrace.engine.replication.resync.ReplicaLinks;
+import dev.millrace.engine.replication.role.Failover;
+import dev.millrace.engine.replication.role.HandoverRule;
+import dev.millrace.engine.replication.role.PromotedStandby;
+import dev.millrace.engine.replication.role.Role;
 import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -54,13 +77,13 @@ public final class Serving implements AutoCloseable {
     ReplicationSettings settings = config.replication;
     StreamStore store = storage.store();
     LongSupplier written = storage.lifeCycle()::sendableOffset;
-    ReplyOrder order = storage.replyGate().order();
+    ReplyOrder order = storage.waits().replyGate().order();
     Feeder feeder = new Feeder(written, store::wakeJournal, order::advanced);
     order.recipients(feeder);
     Pace pace = store.addConsumer("feeder", feeder);
     feeder.pacedBy(pace);
     store
-        .log()
+        .aof()
         .afterWrite(() -> {
           feeder.feed();
           order.advanced();
@@ -93,7 +116,7 @@ public final class Serving implements AutoCloseable {
         new ReplicaLinks(
             store,
             new ReplicaFeeds(
-                store.backlog(), feeder, store.log(), transfers, core.commit(), storage.bounds()),
+                store.backlog(), feeder, store.aof(), transfers, core.commit(), storage.bounds()),
             core.clients(),
             fullSyncs,
             core.requests(),

@@ -16,13 +16,13 @@ import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.net.ProcessMemory;
 import dev.millrace.engine.persistence.Storage;
-import dev.millrace.engine.persistence.StreamStore;
+import dev.millrace.engine.persistence.stream.StreamStore;
 import dev.millrace.engine.pipeline.Gatekeeper;
 import dev.millrace.engine.pipeline.OutputBound;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.Slice;
-import dev.millrace.engine.replication.MinReplicas;
-import dev.millrace.engine.replication.PromotedStandby;
+import dev.millrace.engine.replication.attached.MinReplicas;
+import dev.millrace.engine.replication.role.PromotedStandby;
 import dev.millrace.engine.tracking.Tracking;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -96,7 +96,8 @@ public final class Limits {
             config.consensus.isOn() ? _ -> null : minReplicas::refusal,
             dataset.clock);
     fitness =
-        new WriteFitness(writes::refusalForDisk, storage::diskStatus, memory::wouldRefuseAsMaster);
+        new WriteFitness(
+            writes::refusalForDisk, storage.waits()::diskStatus, memory::wouldRefuseAsMaster);
     guards =
         new Guards(
             new RoleGuard(link, core.condition(), core.loading(), settings),

@@ -3,14 +3,14 @@ package dev.millrace.engine.server;
 import dev.millrace.engine.core.Defragmentation;
 import dev.millrace.engine.core.ExpirySearch;
 import dev.millrace.engine.keyspace.Keyspace;
-import dev.millrace.engine.persistence.Snapshots;
 import dev.millrace.engine.persistence.Storage;
+import dev.millrace.engine.persistence.rdb.Snapshots;
 import dev.millrace.engine.pipeline.OccasionalSlice;
 import dev.millrace.engine.pipeline.Share;
 import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.pipeline.Slices;
 import dev.millrace.engine.pipeline.Slices.Task;
-import dev.millrace.engine.replication.FullSyncs;
+import dev.millrace.engine.replication.resync.FullSyncs;
 import java.util.List;
 
 /**

@@ -2,7 +2,7 @@ package dev.millrace.engine.server;
 
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.command.script.ScriptEngine;
-import dev.millrace.engine.persistence.StreamStore;
+import dev.millrace.engine.persistence.stream.StreamStore;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,7 +43,7 @@ final class ExecutorThread {
     Environment environment = store.environment();
     long startNanos = environment.nanoTime();
     while (!store.stream().isDrained()) {
-      if (store.log().state().isWaiting()
+      if (store.aof().state().isWaiting()
           || environment.nanoTime() - startNanos > LAST_WRITE_NANOS_MAX) {
         LOG.error("The end of the AOF could not be written: acknowledged writes may be lost");
         return;

@@ -7,9 +7,9 @@ import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.Dispatching;
-import dev.millrace.engine.persistence.AofSettings;
 import dev.millrace.engine.persistence.Storage;
-import dev.millrace.engine.persistence.StreamStore;
+import dev.millrace.engine.persistence.stream.AofSettings;
+import dev.millrace.engine.persistence.stream.StreamStore;
 import dev.millrace.engine.pipeline.RequestRing;
 import dev.millrace.engine.recovery.RedisLog;
 import java.io.IOException;
@@ -51,7 +51,7 @@ final class LogReload {
    */
   void begin(Consumer<@Nullable String> ended) {
     StreamStore store = storage.store();
-    SegmentedLog open = store.log().log();
+    SegmentedLog open = store.aof().current();
     if (open == null || !storage.lifeCycle().isForRestart()) {
       // Load the AOF only after the DEBUG LOADAOF handler has returned. Replaying commands now
       // would overwrite the state of that call.

@@ -11,14 +11,14 @@ import dev.millrace.engine.core.PausedExpiry;
 import dev.millrace.engine.following.Following;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.limits.Limits;
-import dev.millrace.engine.persistence.DigestsAtOffset;
 import dev.millrace.engine.persistence.Storage;
-import dev.millrace.engine.persistence.WriteTimes;
+import dev.millrace.engine.persistence.rdb.DigestsAtOffset;
+import dev.millrace.engine.persistence.stream.WriteTimes;
 import dev.millrace.engine.pipeline.ExecutorLoop;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.Ticks;
 import dev.millrace.engine.pubsub.Outbox;
-import dev.millrace.engine.replication.ReplicaLinks;
+import dev.millrace.engine.replication.resync.ReplicaLinks;
 import dev.millrace.engine.tracking.Tracking;
 import java.util.List;
 
@@ -74,7 +74,7 @@ final class Rounds {
                 .plugins()
                 .jobs(
                     List.of(
-                        storage.diskWatch(),
+                        storage.waits(),
                         server.master().feederPacing(),
                         server.master().replicaWatch(following.role()),
                         following.statusJob(),

@@ -3,11 +3,11 @@ package dev.millrace.engine.following;
 import dev.millrace.aof.transfer.ReplicationCounters;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.StreamBounds;
+import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandFlag;
-import dev.millrace.engine.command.CommandRunner;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.transaction.TransactionCommands;
 import dev.millrace.engine.config.Config;
@@ -16,6 +16,7 @@ import dev.millrace.engine.core.CatchUp;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.core.ReplicaCondition;
+import dev.millrace.engine.following.connection.MasterLinkSettings;
 import dev.millrace.engine.following.delay.ApplyLimitFile;
 import dev.millrace.engine.following.delay.Delay;
 import dev.millrace.engine.following.delay.LogReread;
@@ -24,7 +25,6 @@ import dev.millrace.engine.following.history.BaseFirst;
 import dev.millrace.engine.following.history.BaseFirstObstacles;
 import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.following.link.MasterLinkSettings;
 import dev.millrace.engine.following.queue.MasterStreamQueue;
 import dev.millrace.engine.following.queue.ReplicaPosition;
 import dev.millrace.engine.following.queue.StreamPace;
@@ -33,20 +33,21 @@ import dev.millrace.engine.following.stream.FailedCommands;
 import dev.millrace.engine.following.stream.MasterStream;
 import dev.millrace.engine.following.stream.StreamPipe;
 import dev.millrace.engine.persistence.Storage;
-import dev.millrace.engine.persistence.StreamStore;
+import dev.millrace.engine.persistence.stream.StreamStore;
 import dev.millrace.engine.pipeline.Dispatcher;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.RequestRing;
 import dev.millrace.engine.pipeline.Statistics;
 import dev.millrace.engine.recovery.CommandTrial;
-import dev.millrace.engine.recovery.StreamBatch;
-import dev.millrace.engine.replication.ReplicaLinks;
-import dev.millrace.engine.replication.Replicas;
+import dev.millrace.engine.recovery.stream.StreamBatch;
 import dev.millrace.engine.replication.Serving;
+import dev.millrace.engine.replication.attached.Replicas;
+import dev.millrace.engine.replication.resync.ReplicaLinks;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -98,7 +99,7 @@ public final class FollowerParts implements AutoCloseable {
 
   private final List<StreamPipe> rereadPipes = new ArrayList<>();
 
-  public long nowMillis = CommandRunner.START_MILLIS;
+  public long nowMillis = 1_700_000_000_000L;
 
   /** Creates a replica with an empty replication stream. */
   public FollowerParts() {
@@ -134,7 +135,7 @@ public final class FollowerParts implements AutoCloseable {
             applier,
             new StreamIntake(stream, () -> {}),
             offset -> {
-              reread = new LogReread(store.log(), rereadPipe(), offset);
+              reread = new LogReread(store.aof(), rereadPipe(), offset);
               return reread;
             },
             new ApplyLimitFile(
@@ -144,7 +145,18 @@ public final class FollowerParts implements AutoCloseable {
     position = new ReplicaPosition(condition, delay);
     queue =
         new MasterStreamQueue(
-            link, applier, position, stream, clients, pipes, requests, () -> false, new Unpaced());
+            Environment.SYSTEM,
+            link,
+            applier,
+            delay,
+            position,
+            condition,
+            stream,
+            clients,
+            pipes,
+            requests,
+            () -> false,
+            new Unpaced());
   }
 
   private static final class Unpaced implements StreamPace {
@@ -190,11 +202,16 @@ public final class FollowerParts implements AutoCloseable {
             }));
   }
 
+  /** Encodes one command as RESP. */
+  public static byte[] encode(String... arguments) {
+    return RequestWriter.encode(StandardCharsets.ISO_8859_1, List.of(arguments));
+  }
+
   /** Encodes space-separated commands as RESP. */
   public static byte[] bytes(String... commands) {
     ByteBuffer all = ByteBuffer.allocate(4096);
     for (String command : commands) {
-      all.put(CommandRunner.encode((Object[]) command.split(" ")));
+      all.put(encode(command.split(" ")));
     }
     byte[] bytes = new byte[all.position()];
     all.flip().get(bytes);

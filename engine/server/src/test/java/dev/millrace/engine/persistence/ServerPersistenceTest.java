@@ -11,6 +11,13 @@ import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.config.ConfigException;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.core.DatasetFixture;
+import dev.millrace.engine.persistence.lifecycle.AofLifeCycle;
+import dev.millrace.engine.persistence.lifecycle.Bases;
+import dev.millrace.engine.persistence.lifecycle.StorageParts;
+import dev.millrace.engine.persistence.lifecycle.StreamOnDisk;
+import dev.millrace.engine.persistence.rdb.RdbSaves;
+import dev.millrace.engine.persistence.rdb.Snapshots;
+import dev.millrace.engine.persistence.stream.AofSettings;
 import dev.millrace.engine.recovery.DatasetLoader;
 import dev.millrace.engine.recovery.LoadProgress;
 import java.io.IOException;
@@ -180,12 +187,12 @@ class ServerPersistenceTest {
 
   @Test
   void shouldNotStartARewriteWhileTheAofIsBeingReplaced() throws IOException {
-    AofLifeCycle.Change change = store.start(AofLifeCycle.Purpose.REPLICAS);
+    AofLifeCycle.Change change = store.startForReplicas();
     persistence.takeBase();
-    assertThat(bases.canBegin()).isFalse();
+    assertThat(parts.canBeginBase()).isFalse();
     assertThat(bases.isInProgress()).isFalse();
 
-    store.complete(change, () -> store.inMemory(change.offset()));
+    store.completeInMemory(change);
     nextRound();
     assertThat(bases.isInProgress()).isTrue();
   }

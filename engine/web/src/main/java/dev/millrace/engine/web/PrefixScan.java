@@ -8,7 +8,7 @@ import dev.millrace.aof.read.SegmentSource;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.offline.StreamWrites;
 import dev.millrace.engine.offline.WritesByPrefix;
-import dev.millrace.engine.persistence.CurrentAof;
+import dev.millrace.engine.persistence.stream.CurrentAof;
 import dev.millrace.engine.recovery.WriteTimesFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -120,7 +120,7 @@ final class PrefixScan {
         }
         // Stop if a full sync, rollback or repair is replacing the AOF. That operation cannot
         // proceed until this scan ends.
-        if (aof.log() != log || aof.state().isTerminal() || source.remainingBytes() == 0) {
+        if (aof.current() != log || aof.state().isTerminal() || source.remainingBytes() == 0) {
           throw new IOException("it is being replaced");
         }
         SegmentPiece piece = source.next(Math.min(CHUNK_BYTES, to - source.offset()));

@@ -7,19 +7,19 @@ import dev.millrace.engine.admin.FileJobs;
 import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.DataAge;
+import dev.millrace.engine.following.connection.LinkEnds;
+import dev.millrace.engine.following.connection.MasterLinkSettings;
 import dev.millrace.engine.following.delay.DelayAtStart;
 import dev.millrace.engine.following.link.CurrentLink;
-import dev.millrace.engine.following.link.LinkEnds;
 import dev.millrace.engine.following.link.LinkState;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.following.link.MasterLinkSettings;
 import dev.millrace.engine.following.link.PositionProbe;
-import dev.millrace.engine.persistence.CurrentAof;
 import dev.millrace.engine.persistence.Storage;
+import dev.millrace.engine.persistence.stream.CurrentAof;
 import dev.millrace.engine.pipeline.Periodic;
-import dev.millrace.engine.replication.Coverage;
-import dev.millrace.engine.replication.Coverage.FetchState;
-import dev.millrace.engine.replication.ReplicaLinks;
+import dev.millrace.engine.replication.absent.Coverage;
+import dev.millrace.engine.replication.absent.Coverage.FetchState;
+import dev.millrace.engine.replication.resync.ReplicaLinks;
 import java.util.EnumSet;
 import java.util.Objects;
 import java.util.Set;
@@ -168,10 +168,10 @@ public final class HistoryFetch implements Periodic {
   }
 
   private boolean isLogUsable() {
-    CurrentAof aof = storage.store().log();
+    CurrentAof aof = storage.store().aof();
     return aof.isWriting()
         && storage.lifeCycle().isReadAtStart()
-        && storage.lifeCycle().isCurrent(aof.log())
+        && storage.lifeCycle().isCurrent(aof.current())
         && aof.baseBytes() > 0;
   }
 
@@ -185,7 +185,7 @@ public final class HistoryFetch implements Periodic {
   }
 
   private void start(long from, long nowMillis) {
-    SegmentedLog log = storage.store().log().require();
+    SegmentedLog log = storage.store().aof().require();
     fetcherLink = connection();
     fetcherMaster = link.get();
     receivedBytes = 0;

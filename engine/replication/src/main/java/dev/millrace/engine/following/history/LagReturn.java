@@ -10,10 +10,10 @@ import dev.millrace.engine.config.ReplicationSettings;
 import dev.millrace.engine.config.ReplicationSettings.DisklessLoad;
 import dev.millrace.engine.core.CatchUp;
 import dev.millrace.engine.core.DataAge;
+import dev.millrace.engine.following.connection.MasterConnection;
+import dev.millrace.engine.following.connection.MasterLinkSettings;
 import dev.millrace.engine.following.link.CurrentLink;
-import dev.millrace.engine.following.link.MasterConnection;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.following.link.MasterLinkSettings;
 import dev.millrace.engine.pipeline.Periodic;
 import java.io.IOException;
 import java.util.concurrent.Executor;
@@ -90,7 +90,7 @@ public final class LagReturn implements Periodic {
   private boolean isDue(MasterLink open) {
     DataAge age = server.condition().age();
     ReplicationSettings directives = server.config().replication;
-    long baseBytes = server.storage().store().log().baseBytes();
+    long baseBytes = server.storage().store().aof().baseBytes();
     return age.lagBytes() >= LAG_FACTOR * Math.max(environment().baseFirstSavingMin(), baseBytes)
         && age.lagMillis() >= CatchUp.CAUGHT_UP_MILLIS
         && open.isConnected()

@@ -5,9 +5,9 @@ import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.persistence.AofLifeCycle;
-import dev.millrace.engine.persistence.CurrentAof;
-import dev.millrace.engine.persistence.LogReaders;
+import dev.millrace.engine.persistence.lifecycle.AofLifeCycle;
+import dev.millrace.engine.persistence.lifecycle.LogReaders;
+import dev.millrace.engine.persistence.stream.CurrentAof;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import java.io.IOException;
 import java.util.List;
@@ -39,7 +39,7 @@ public final class DatasetSwitch {
    * @param history the replication IDs after the switch
    * @param incomplete whether the dataset lacks the master's earlier keys (repl-sync-less)
    */
-  record Next(
+  public record Next(
       IncomingDataset content,
       List<byte[]> libraries,
       long offset,
@@ -48,7 +48,7 @@ public final class DatasetSwitch {
       boolean incomplete) {}
 
   /** The AOF of the new dataset, which replaces the current AOF. */
-  interface ReplacementAof {
+  public interface ReplacementAof {
     /** The AOF to be replaced, or null if there is none. */
     @Nullable SegmentedLog oldLog();
 
@@ -113,7 +113,7 @@ public final class DatasetSwitch {
    *
    * @throws IOException if the new dataset could not be installed, or its AOF could not be started
    */
-  void run(MasterLink link, ReplacementAof log, Next next)
+  public void run(MasterLink link, ReplacementAof log, Next next)
       throws IOException, InterruptedException {
     if (!next.libraries().isEmpty()) {
       liveDataset.loadLua();
@@ -215,7 +215,7 @@ public final class DatasetSwitch {
     private Step leaveOldLog() throws IOException, InterruptedException {
       // The server may have started another AOF before this dataset switch began. Continue only if
       // the current AOF is the one that we planned to replace.
-      if (aof.log() == log.oldLog()
+      if (aof.current() == log.oldLog()
           && log.canReplace(change().isFormerComplete())
           && executor.call(() -> liveDataset.markDiverged(link, log.keepsOldFiles()))) {
         return Step.AWAIT_READERS;

@@ -6,8 +6,8 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.keyspace.Keyspace;
-import dev.millrace.engine.persistence.CurrentAof;
-import dev.millrace.engine.persistence.DiskUse;
+import dev.millrace.engine.persistence.files.DiskUse;
+import dev.millrace.engine.persistence.stream.CurrentAof;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -127,6 +127,6 @@ public final class FullSyncStarter {
         keyspace.size(),
         keyspace.evictionPolicy(),
         liveDataset.belongsToHistory(offer.id()),
-        aof.log());
+        aof.current());
   }
 }

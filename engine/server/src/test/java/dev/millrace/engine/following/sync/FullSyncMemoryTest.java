@@ -7,10 +7,11 @@ import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.config.ConfigException;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
+import dev.millrace.engine.following.vetting.LostMaster;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
-import dev.millrace.engine.persistence.StreamOnDisk;
+import dev.millrace.engine.persistence.lifecycle.StreamOnDisk;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.channels.Channels;
@@ -43,13 +44,13 @@ class FullSyncMemoryTest extends SwitchFixture {
             executor,
             liveDataset,
             parts.dataset.keyspace,
-            parts.store.log(),
+            parts.store.aof(),
             switching,
             new BaseInstalls(
                 new LostMaster(parts.clients, parts.dataset.keyspace, parts.store, () -> 0),
                 parts.newBaseFirst()),
             new PartialBaseKeeper(
-                parts.store.log(),
+                parts.store.aof(),
                 () -> directory,
                 new BackgroundThread(parts.core.jobs(), executor::submit)),
             new SecondDatasetRoom(() -> available));

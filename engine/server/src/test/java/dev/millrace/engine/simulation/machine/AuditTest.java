@@ -2,7 +2,7 @@ package dev.millrace.engine.simulation.machine;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.millrace.engine.persistence.StreamStore;
+import dev.millrace.engine.persistence.stream.StreamStore;
 import dev.millrace.engine.server.Insight;
 import java.nio.channels.FileChannel;
 import org.junit.jupiter.api.Test;
@@ -26,7 +26,7 @@ class AuditTest {
     StreamStore store = new Insight(node.server().orElseThrow()).storage().store();
     var _ = store.backlog().hold(0);
     var _ = store.backlog().openReader(0);
-    var _ = store.log().require().pin(0);
+    var _ = store.aof().require().pin(0);
     var _ = FileChannel.open(node.files.getPath("/data/appendonlydir/appendonly.aof.manifest"));
   }
 

@@ -46,7 +46,7 @@ class PlantedServerMistakesTest {
 
   private static final Consumer<CodeBuilder> CLOSE_REPLICAS =
       code -> {
-        ClassDesc owner = ClassDesc.of("dev.millrace.engine.replication.ReplicaLinks");
+        ClassDesc owner = ClassDesc.of("dev.millrace.engine.replication.resync.ReplicaLinks");
         code.aload(0).invokevirtual(owner, "closeReplicas", MethodTypeDesc.ofDescriptor("()V"));
         code.return_();
       };
@@ -80,7 +80,7 @@ class PlantedServerMistakesTest {
     WRITERS_DO_NOT_WAIT_FOR_A_LATE_JOURNAL(
         "older than 10 ms",
         DEFAULT_SEEDS,
-        new Mutation("engine.persistence.DiskPressure", "isJournalLate", FALSE)),
+        new Mutation("engine.persistence.pressure.DiskPressure", "isJournalLate", FALSE)),
     ONLY_WRITERS_WAIT_FOR_THE_FSYNC(
         "shows a value that is not fsynced",
         DEFAULT_SEEDS,
@@ -88,7 +88,7 @@ class PlantedServerMistakesTest {
     REPLIES_DO_NOT_WAIT_FOR_THE_AOF(
         "under (auto|yes) before the AOF",
         DEFAULT_SEEDS,
-        new Mutation("engine.persistence.AofLifeCycle", "writtenOffset", NO_LIMIT)),
+        new Mutation("engine.persistence.lifecycle.AofLifeCycle", "writtenOffset", NO_LIMIT)),
     READS_DO_NOT_WAIT_FOR_THE_AOF(
         "shows a value that a crash would lose",
         DEFAULT_SEEDS,
@@ -96,11 +96,12 @@ class PlantedServerMistakesTest {
     REPLICAS_DO_NOT_WAIT_FOR_THE_AOF(
         "sends a replica what the AOF does not have",
         DEFAULT_SEEDS,
-        new Mutation("engine.persistence.AofLifeCycle", "sendableOffset", NO_LIMIT)),
+        new Mutation("engine.persistence.lifecycle.AofLifeCycle", "sendableOffset", NO_LIMIT)),
     REPLIES_DO_NOT_WAIT_FOR_REPLICAS(
         "before the replica's socket",
         DEFAULT_SEEDS,
-        new Mutation("engine.replication.ReplicaSender", "precedeReplies", CodeBuilder::return_)),
+        new Mutation(
+            "engine.replication.attached.ReplicaSender", "precedeReplies", CodeBuilder::return_)),
     REPLIES_WAIT_FOR_A_HUNG_DISK_UNDER_NO(
         "holds a reply",
         SEEDS_MAX,
@@ -108,15 +109,15 @@ class PlantedServerMistakesTest {
     A_DEMOTION_DROPS_THE_END_OF_THE_STREAM(
         "withholds an acknowledged write",
         DEFAULT_SEEDS,
-        new Mutation("engine.replication.ReplicaLinks", "finishReplicas", CLOSE_REPLICAS)),
+        new Mutation("engine.replication.resync.ReplicaLinks", "finishReplicas", CLOSE_REPLICAS)),
     RECOVERY_IGNORES_TRANSACTIONS(
         "a part of a command or of a transaction",
         DEFAULT_SEEDS,
-        new Mutation("engine.recovery.CommandScanner", "isInTransaction", FALSE)),
+        new Mutation("engine.recovery.stream.CommandScanner", "isInTransaction", FALSE)),
     THE_APPLIER_ENDS_ITS_TURN_INSIDE_A_TRANSACTION(
         "a part of a transaction|is stuck",
         DEFAULT_SEEDS,
-        new Mutation("engine.recovery.StreamApplier", "mayEndTurn", TRUE)),
+        new Mutation("engine.recovery.stream.StreamApplier", "mayEndTurn", TRUE)),
     RECOVERY_IGNORES_CHECKSUMS(
         "has recovered .* other data than the model",
         DEFAULT_SEEDS,
@@ -133,12 +134,14 @@ class PlantedServerMistakesTest {
         "AOF error on a healthy disk",
         DEFAULT_SEEDS,
         new Mutation("aof.files.FileErrors", "isLackOfDescriptors", FALSE),
-        new Mutation("engine.persistence.BaseRequests", "mayRenewFailed", FALSE)),
+        new Mutation("engine.persistence.lifecycle.BaseRequests", "mayRenewFailed", FALSE)),
     A_MASTER_NEVER_FINDS_THE_BASE_TO_RESUME(
         "although it could",
         DEFAULT_SEEDS,
         new Mutation(
-            "engine.replication.BaseResumptions", "pinned", code -> code.aconst_null().areturn())),
+            "engine.replication.resync.BaseResumptions",
+            "pinned",
+            code -> code.aconst_null().areturn())),
     A_MASTER_FORGETS_A_PROVISIONAL_IDENTITY(
         "although it could",
         DEFAULT_SEEDS,
@@ -151,7 +154,7 @@ class PlantedServerMistakesTest {
     REPLICAS_ARE_SENT_WHAT_THE_JOURNAL_HAS_NOT_WRITTEN(
         "what the AOF does not have",
         DEFAULT_SEEDS,
-        new Mutation("engine.replication.Feeder", "limit", NO_LIMIT)),
+        new Mutation("engine.replication.attached.Feeder", "limit", NO_LIMIT)),
     INCR_SKIPS_THE_SNAPSHOT(
         "has saved .* other data than the model",
         DEFAULT_SEEDS,
@@ -163,7 +166,8 @@ class PlantedServerMistakesTest {
     WAITAOF_IGNORES_THE_FSYNC(
         "replies to WAITAOF before the fsync",
         DEFAULT_SEEDS,
-        new Mutation("engine.replication.WriteWaits$DurableWait", "isLocallyDurable", TRUE)),
+        new Mutation(
+            "engine.replication.attached.WriteWaits$DurableWait", "isLocallyDurable", TRUE)),
     RETENTION_IGNORES_THE_POSITIONS_OF_REPLICAS(
         "deletes .* needs from",
         DEFAULT_SEEDS,
@@ -175,7 +179,7 @@ class PlantedServerMistakesTest {
     A_MISSING_BASE_IS_NOT_REPAIRED(
         "has a sound AOF",
         SEEDS_MAX,
-        new Mutation("engine.persistence.LogRepair", "isPossible", FALSE)),
+        new Mutation("engine.persistence.rewrite.LogRepair", "isPossible", FALSE)),
     A_CRASH_UNDOES_FLUSHALL(
         "has lost the acknowledged write",
         SEEDS_MAX,

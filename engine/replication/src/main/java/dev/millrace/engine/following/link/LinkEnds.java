@@ -1,8 +1,0 @@
-package dev.millrace.engine.following.link;
-
-/**
- * The endpoints of a master connection. Immutable and thread-safe.
- *
- * @param sinceMillis when streaming started on this connection, on the monotonic clock
- */
-public record LinkEnds(String remoteAddress, String localAddress, long sinceMillis) {}
