@@ -13,14 +13,14 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Helpers that interrupt a full sync and list the files that it leaves behind. */
-final class BrokenSync {
+public final class BrokenSync {
   private BrokenSync() {}
 
   /**
    * Breaks the link after the given number of further bytes, and waits until the replica has
    * aborted its sync.
    */
-  static void breakAfter(SlowLink link, long bytes, Peer replica) {
+  public static void breakAfter(SlowLink link, long bytes, Peer replica) {
     long end = link.forwardedBytes() + bytes;
     link.failAfter(bytes);
     await().atMost(Followers.TIMEOUT).until(() -> link.forwardedBytes() >= end);
@@ -30,17 +30,17 @@ final class BrokenSync {
   }
 
   /** Starts a full sync, and breaks the link after the given number of bytes. */
-  static void beginAndBreak(SlowLink link, long bytes, Peer replica) {
+  public static void beginAndBreak(SlowLink link, long bytes, Peer replica) {
     link.failAfter(0);
     replica.follow(link.port());
     breakAfter(link, bytes, replica);
   }
 
-  static List<Path> partialBases(Path logDirectory) {
+  public static List<Path> partialBases(Path logDirectory) {
     return files(logDirectory, "temp-partial-");
   }
 
-  static List<Path> files(Path directory, String prefix) {
+  public static List<Path> files(Path directory, String prefix) {
     try (Stream<Path> files = Files.list(directory)) {
       return files.filter(file -> String.valueOf(file.getFileName()).startsWith(prefix)).toList();
     } catch (IOException e) {
@@ -49,7 +49,7 @@ final class BrokenSync {
   }
 
   /** Runs BGREWRITEAOF on the master and waits for the rewrite to finish. */
-  static void rewrite(Peer master) {
+  public static void rewrite(Peer master) {
     // A link may have broken while its base was still being written.
     await()
         .atMost(Followers.TIMEOUT)

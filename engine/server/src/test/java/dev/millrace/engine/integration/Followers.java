@@ -14,12 +14,12 @@ import java.util.Map;
 
 /** Helpers for starting replicas, disconnecting them and waiting for them to catch up. */
 public final class Followers {
-  static final Duration TIMEOUT = Duration.ofSeconds(90);
+  public static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   private Followers() {}
 
   /** Starts a stock redis-server as a replica of the given port. */
-  static RealRedis stock(int masterPort, String... arguments) {
+  public static RealRedis stock(int masterPort, String... arguments) {
     List<String> all = new ArrayList<>(List.of("--enable-debug-command", "yes"));
     all.addAll(List.of("--replicaof", "127.0.0.1", Integer.toString(masterPort)));
     all.addAll(Arrays.asList(arguments));
@@ -27,7 +27,7 @@ public final class Followers {
   }
 
   /** Waits until the replica has applied everything the master has, and compares the datasets. */
-  static void awaitEqual(Peer master, Peer... replicas) {
+  public static void awaitEqual(Peer master, Peer... replicas) {
     for (Peer replica : replicas) {
       awaitOffset(master, replica);
       // Retry, because a key may expire during the comparison, and the master deletes it before the
@@ -60,12 +60,12 @@ public final class Followers {
   }
 
   /** Makes the master close all replica connections, to simulate a network failure. */
-  static void killLinks(Peer master) {
+  public static void killLinks(Peer master) {
     master.client().text("CLIENT", "KILL", "TYPE", "replica");
   }
 
   /** Waits until the master has this many replicas attached. */
-  static void awaitAttached(Peer master, int replicas) {
+  public static void awaitAttached(Peer master, int replicas) {
     await()
         .atMost(TIMEOUT)
         .until(() -> master.infoNumber("replication", "connected_slaves") == replicas);
@@ -75,7 +75,7 @@ public final class Followers {
    * Suspends the replica's process and makes the master disconnect it. The replica misses all
    * writes until the process is resumed.
    */
-  static void suspendAndDisconnect(Peer master, RealRedis replica) {
+  public static void suspendAndDisconnect(Peer master, RealRedis replica) {
     awaitOffset(master, replica);
     Signals.freeze(replica.processId());
     killLinks(master);

@@ -12,15 +12,15 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** A simulated master with small segments, and a replica that has just gone away. */
-final class Outage {
+public final class Outage {
   private static final List<String> SMALL =
       List.of("aof-segment-size 16kb", "repl-backlog-size 16kb", "repl-ping-replica-period 3600");
 
-  final SimulatedServer master;
-  final SimulatedServer away;
+  public final SimulatedServer master;
+  public final SimulatedServer away;
 
   /** The other servers that are named here are replicas from the start. */
-  Outage(SimulatedServer master, SimulatedServer... replicas) {
+  public Outage(SimulatedServer master, SimulatedServer... replicas) {
     this.master = master;
     away = node();
     write(master, 20);
@@ -32,30 +32,30 @@ final class Outage {
     eventually(() -> absent(master).containsKey(away.address()));
   }
 
-  static SimulatedServer node(String... directives) {
+  public static SimulatedServer node(String... directives) {
     return SimulatedServer.start(
         Stream.concat(SMALL.stream(), Stream.of(directives)).toArray(String[]::new));
   }
 
-  static void write(SimulatedServer master, int kilobytes) {
+  public static void write(SimulatedServer master, int kilobytes) {
     for (int i = 0; i < kilobytes; i += 10) {
       Traffic.set(master.client(), "key" + master.offset() % 7, 10, 1000, 10_000);
     }
   }
 
   /** Writes a base, so that retention may delete all that precedes it. */
-  static void rewrite(SimulatedServer server) {
+  public static void rewrite(SimulatedServer server) {
     server.client().text("BGREWRITEAOF");
     eventually(() -> server.infoNumber("persistence", "aof_rewrite_in_progress") == 0);
     sleepMillis(1500);
   }
 
-  static String field(SimulatedServer server, String name) {
+  public static String field(SimulatedServer server, String name) {
     return server.infoField("replication", name);
   }
 
   /** The lines of the absent replicas, by their IP address. */
-  static Map<String, String> absent(SimulatedServer server) {
+  public static Map<String, String> absent(SimulatedServer server) {
     Map<String, String> lines = new TreeMap<>();
     server
         .info("replication")
@@ -67,11 +67,11 @@ final class Outage {
     return lines;
   }
 
-  static void awaitCoverage(SimulatedServer replica) {
+  public static void awaitCoverage(SimulatedServer replica) {
     eventually(() -> field(replica, "log_covers_replicas").equals("1"));
   }
 
-  static void failOver(SimulatedServer from, SimulatedServer to) {
+  public static void failOver(SimulatedServer from, SimulatedServer to) {
     to.awaitOffset(from);
     assertThat(from.client().text("FAILOVER", "TO", to.address(), to.port())).isEqualTo("OK");
     eventually(() -> field(to, "role").equals("master"));
@@ -79,7 +79,7 @@ final class Outage {
   }
 
   /** Brings the absent replica back, and returns the rule by which it was served. */
-  String returnTo(SimulatedServer server) {
+  public String returnTo(SimulatedServer server) {
     away.restart(server.replicaOf());
     away.awaitEqual(server);
     return field(server, "last_resync_result").replaceAll(".*rule=([^,]*),.*", "$1");

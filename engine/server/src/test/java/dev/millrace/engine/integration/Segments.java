@@ -13,27 +13,27 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Test helpers for reading AOF segment files. */
-final class Segments {
+public final class Segments {
   private static final String PREFIX = "stream-";
   private static final String SUFFIX = ".aof";
 
   private Segments() {}
 
   /** Returns the segment files, oldest first. */
-  static List<Path> of(Path logDirectory) throws IOException {
+  public static List<Path> of(Path logDirectory) throws IOException {
     try (Stream<Path> files = Files.list(logDirectory)) {
       return files.filter(file -> name(file).startsWith(PREFIX)).sorted().toList();
     }
   }
 
   /** Returns the replication offset of a segment's first byte, parsed from its file name. */
-  static long start(Path segment) {
+  public static long start(Path segment) {
     String name = name(segment);
     return Long.parseLong(name.substring(PREFIX.length(), name.length() - SUFFIX.length()));
   }
 
   /** Returns the concatenated contents of all segments. */
-  static byte[] bytes(Path logDirectory) throws IOException {
+  public static byte[] bytes(Path logDirectory) throws IOException {
     ByteArrayOutputStream all = new ByteArrayOutputStream();
     for (Path segment : of(logDirectory)) {
       all.writeBytes(Files.readAllBytes(segment));
@@ -42,13 +42,13 @@ final class Segments {
   }
 
   /** Returns the replication offset just after the AOF's last byte. */
-  static long end(Path logDirectory) throws IOException {
+  public static long end(Path logDirectory) throws IOException {
     Path last = of(logDirectory).getLast();
     return start(last) + Files.size(last);
   }
 
   /** Streams the AOF from the given offset, which must not precede the first segment. */
-  static InputStream from(long offset, Path logDirectory) throws IOException {
+  public static InputStream from(long offset, Path logDirectory) throws IOException {
     List<InputStream> files = new ArrayList<>();
     List<Path> segments = of(logDirectory);
     for (Path segment : segments) {

@@ -14,14 +14,14 @@ import java.util.List;
  *
  * <p>Owned by: the test's thread.
  */
-final class TwinStreams implements AutoCloseable {
+public final class TwinStreams implements AutoCloseable {
   private static final String MARKER = "the end of the test";
 
-  final Conversation talk;
+  public final Conversation talk;
   private final RawReplica ours;
   private final RawReplica real;
 
-  TwinStreams(Path directory, int clients, String... directives) {
+  public TwinStreams(Path directory, int clients, String... directives) {
     talk = new Conversation(directory, clients, directives);
     ours = RawReplica.psync(talk.ours().port());
     real = RawReplica.psync(talk.real().port());
@@ -30,17 +30,17 @@ final class TwinStreams implements AutoCloseable {
   /**
    * Sets a marker key on both servers, to mark the end of the test in their replication streams.
    */
-  void end() {
+  public void end() {
     talk.call(0, "SET", "marker", MARKER);
   }
 
   /** Returns the commands in Millrace's stream, with arguments separated by spaces. */
-  List<String> ours() {
+  public List<String> ours() {
     return commands(ours);
   }
 
   /** Like {@link #ours}, for redis-server's stream. */
-  List<String> real() {
+  public List<String> real() {
     return commands(real);
   }
 

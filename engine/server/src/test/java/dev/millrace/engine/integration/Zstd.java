@@ -13,11 +13,11 @@ import java.util.Arrays;
 /**
  * Runs the {@code zstd} command-line tool, to compress and decompress data as another server would.
  */
-final class Zstd {
+public final class Zstd {
   private Zstd() {}
 
   /** Compresses the data into one zstd frame with a checksum. */
-  static byte[] frame(Path directory, byte[] plain) throws IOException {
+  public static byte[] frame(Path directory, byte[] plain) throws IOException {
     return run(directory, plain, "-3");
   }
 
@@ -25,7 +25,7 @@ final class Zstd {
    * Compresses the data in Valkey 9.2's file format: the {@link Envelope} header, followed by one
    * zstd frame.
    */
-  static byte[] wrap(Path directory, Envelope envelope, byte[] plain) throws IOException {
+  public static byte[] wrap(Path directory, Envelope envelope, byte[] plain) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     bytes.writeBytes(envelope.bytes());
     bytes.writeBytes(frame(directory, plain));
@@ -36,7 +36,7 @@ final class Zstd {
    * Checks that the data starts with the {@link Envelope} header, and decompresses the remaining
    * bytes.
    */
-  static byte[] unwrap(Path directory, Envelope envelope, byte[] bytes) throws IOException {
+  public static byte[] unwrap(Path directory, Envelope envelope, byte[] bytes) throws IOException {
     assertThat(bytes).startsWith(envelope.bytes());
     return run(directory, Arrays.copyOfRange(bytes, envelope.bytes().length, bytes.length), "-d");
   }
