@@ -2,7 +2,7 @@ package dev.millrace.engine.bloom;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.engine.integration.LaterWrites;
+import dev.millrace.engine.integration.compatibility.LaterWrites;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.RespClient;
 import java.nio.file.Path;
