@@ -110,9 +110,9 @@ class CollectionsBesideRedisTest {
   private static void compareStreams(long seed, SideBySide both, RealRedis redis)
       throws IOException {
     List<List<String>> ours = both.runner().takeStreamArguments();
-    List<List<String>> theirs = StreamBesideRedisTest.appendOnlyFile(redis);
+    List<List<String>> theirs = PropagationBesideRedisTest.appendOnlyFile(redis);
     for (int i = 0; i < Math.min(ours.size(), theirs.size()); i++) {
-      assertThat(StreamBesideRedisTest.isSame(ours.get(i), theirs.get(i)))
+      assertThat(PropagationBesideRedisTest.isSame(ours.get(i), theirs.get(i)))
           .as("seed %d, effect %d: %s beside %s", seed, i, ours.get(i), theirs.get(i))
           .isTrue();
     }

@@ -35,9 +35,9 @@ class HyperLogLogBesideRedisTest {
       both.runner().sparseBytesMax(sparseBytesMax);
       new HyperLogLogMix(both, new SplittableRandom(seed), CLIENTS).run(COMMANDS);
       List<List<String>> ours = both.runner().takeStreamArguments();
-      List<List<String>> theirs = StreamBesideRedisTest.appendOnlyFile(redis);
+      List<List<String>> theirs = PropagationBesideRedisTest.appendOnlyFile(redis);
       for (int i = 0; i < Math.min(ours.size(), theirs.size()); i++) {
-        assertThat(StreamBesideRedisTest.isSame(ours.get(i), theirs.get(i)))
+        assertThat(PropagationBesideRedisTest.isSame(ours.get(i), theirs.get(i)))
             .as("seed %d, effect %d: %s beside %s", seed, i, ours.get(i), theirs.get(i))
             .isTrue();
       }

@@ -56,7 +56,7 @@ class ListsBesideRedisTest {
       // Convert the command names to lower case, because the two servers may propagate them in
       // different case. LPUSH is left out of the comparison.
       List<List<String>> ours = new ArrayList<>(lower(both.runner().takeStreamArguments()));
-      List<List<String>> theirs = lower(StreamBesideRedisTest.appendOnlyFile(redis));
+      List<List<String>> theirs = lower(PropagationBesideRedisTest.appendOnlyFile(redis));
       for (int i = 0; i < Math.min(ours.size(), theirs.size()); i++) {
         if (theirs.get(i).containsAll(List.of("sort", "by", "alpha"))
             && ours.get(i).contains("multi")) {

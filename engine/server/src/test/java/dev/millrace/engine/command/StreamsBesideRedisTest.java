@@ -106,11 +106,11 @@ class StreamsBesideRedisTest {
   private static void compareEffects(long seed, List<List<String>> ours, RealRedis redis)
       throws IOException {
     List<List<String>> theirs =
-        withoutGroupUpdates(StreamBesideRedisTest.appendOnlyFile(redis)).stream()
+        withoutGroupUpdates(PropagationBesideRedisTest.appendOnlyFile(redis)).stream()
             .map(StreamsBesideRedisTest::withoutLimit)
             .toList();
     for (int i = 0; i < Math.min(ours.size(), theirs.size()); i++) {
-      assertThat(StreamBesideRedisTest.isSame(ours.get(i), theirs.get(i)))
+      assertThat(PropagationBesideRedisTest.isSame(ours.get(i), theirs.get(i)))
           .as(
               "seed %d, effect %d: %s beside %s, after %s",
               seed, i, ours.get(i), theirs.get(i), ours.subList(Math.max(0, i - 3), i))

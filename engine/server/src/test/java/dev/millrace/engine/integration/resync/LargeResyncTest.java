@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(480)
 @Tag("server")
 @Tag("long")
-class LongAbsenceTest {
+class LargeResyncTest {
   private static final long MEGABYTE = 1 << 20;
   private static final long DATASET_BYTES = 50 * MEGABYTE;
   private static final long MISSED_BYTES = 100 * MEGABYTE;

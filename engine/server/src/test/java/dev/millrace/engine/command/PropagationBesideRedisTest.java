@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares the propagated commands with the AOF of a real Redis. */
 @Tag("server")
-class StreamBesideRedisTest {
+class PropagationBesideRedisTest {
   private static final int COMMANDS = 2_000;
   private static final int CLIENTS = 3;
   private static final long CLOCK_TOLERANCE_MILLIS = 5_000;

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Tests a master whose AOF files are deleted or corrupted while it runs. */
 @Timeout(120)
 @Tag("server")
-class BadFilesTest {
+class AofRepairTest {
   private static final String[] SMALL = {
     "repl-backlog-size 16kb", "aof-segment-size 256kb", "auto-aof-rewrite-percentage 0"
   };

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Checks that function libraries are persisted and replicated just like keys. */
 @Timeout(120)
 @Tag("server")
-class FunctionsKeptTest {
+class FunctionPersistenceTest {
   private static final String[] NO_AUTO_REWRITE = {"--auto-aof-rewrite-percentage", "0"};
 
   private static void load(RespClient client, String library) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests WAITAOF (Redis 7.2), which waits until writes are fsynced. */
 @Timeout(120)
 @Tag("server")
-class WaitForDisksTest {
+class WaitAofTest {
   private static final String AOF_DISABLED_ERROR =
       "ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.";
 

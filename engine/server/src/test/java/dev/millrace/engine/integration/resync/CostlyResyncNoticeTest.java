@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Timeout;
 /** Tests the notice that a partial resync is many times as large as a full sync. */
 @Tag("slow")
 @Timeout(120)
-class LongReplayTest {
+class CostlyResyncNoticeTest {
   private static final int VALUE_BYTES = 20_000;
 
   /** Lets the replica miss writes, and returns the number of notices so far. */

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(120)
 @Tag("server")
-class StreamTest {
+class StreamBytesTest {
   private static final String[] SMALL = {
     "--aof-segment-size", "256kb",
     "--repl-backlog-size", "64kb",

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("long")
 @Tag("server")
 @Timeout(180)
-class LateStreamTest {
+class ExpiryDuringReplayTest {
   private static final int SOON_MILLIS = 8000;
   private static final int COMMANDS = 6000;
   private static final int KEYS = 100;

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A server without an AOF that is ahead of its new master, and the space for its full sync. */
 @Tag("slow")
-class WritesAtRiskTest {
+class FormerDatasetTest {
   private static final String[] WITHOUT_AOF = {"appendonly no", "save 3600 1"};
   private static final int MB = 1 << 20;
   private static final int DATASET_MB = 8;

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(180)
 @Tag("server")
-class ManyReturnsTest {
+class ConcurrentTransfersTest {
   private static final int REPLICAS = 21;
   private static final int MISSED_BYTES = 12 << 20;
   private static final int RECEIVE_BUFFER_BYTES = 32 << 10;

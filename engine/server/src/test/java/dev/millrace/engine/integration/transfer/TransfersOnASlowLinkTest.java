@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Tag("server")
 @Timeout(900)
-class ReturningSiteTest {
+class TransfersOnASlowLinkTest {
   private static final int MB = 1 << 20;
   private static final int VALUE_BYTES = 64 << 10;
 

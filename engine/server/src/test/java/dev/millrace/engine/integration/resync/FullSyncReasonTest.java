@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Tests what a server blames for a full sync if its own AOF began with one. */
 @Tag("slow")
 @Timeout(120)
-class YoungAofTest {
+class FullSyncReasonTest {
   /** What the promoted server goes through before the absent replica returns. */
   enum Meanwhile {
     NOTHING,

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests a Millrace master with stock redis-server 7.0.15 replicas. */
 @Timeout(180)
 @Tag("server")
-class ReplicationTest {
+class StockReplicaTest {
   @Test
   void aStockReplicaShouldFullySyncAndThenReplicateWrites() {
     try (InProcessServer master = InProcessServer.start()) {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Checks that XREADGROUP inside a transaction or script is propagated as in redis-server. */
 @Timeout(60)
 @Tag("server")
-class GroupReadStreamTest {
+class GroupReadPropagationTest {
   @Test
   void shouldPropagateXreadgroupAsXclaimInTransactionsAndScripts(@TempDir Path directory) {
     try (TwinStreams twins = new TwinStreams(directory, 1)) {

@@ -6,7 +6,7 @@ import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
 import org.junit.jupiter.api.Test;
 
-class ExpiredFieldTest {
+class FieldExpiryOnReplicaTest {
   @Simulated
   @Test
   void aFieldThatExpiresOnAccessShouldBeDeletedOnTheReplicaToo() {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 @Tag("server")
 @Tag("long")
-class PromptWaitTest {
+class WaitLatencyTest {
   private static final int WAITS = 400;
 
   /**

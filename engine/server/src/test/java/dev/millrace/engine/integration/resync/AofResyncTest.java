@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 /** Tests partial resync from the AOF, for replicas whose offset is no longer in the backlog. */
 @Timeout(240)
 @Tag("server")
-class LogResyncTest {
+class AofResyncTest {
   private static final long MEGABYTE = 1 << 20;
   private static final long MISSED_BYTES = 12 * MEGABYTE;
   private static final long FAST = 4096 * MEGABYTE;

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
  * At its address space limit, the server must reject commands that need memory and keep running.
  */
 @Tag("server")
-class MemoryRefusedTest {
+class AllocationFailureTest {
   private static final String REFUSED =
       "OOM the operating system refused to allocate memory for this command.";
 
