@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 @ArchTag("slow")
 @AnalyzeClasses(
     packages = "dev.millrace.engine",
-    importOptions = ImportOption.DoNotIncludeTests.class)
+    importOptions = {ImportOption.DoNotIncludeTests.class, WithoutTestJars.class})
 class EngineArchitectureTest {
   private static final String E = "dev.millrace.engine.";
 

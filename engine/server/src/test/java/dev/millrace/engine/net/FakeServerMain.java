@@ -1,11 +1,8 @@
 package dev.millrace.engine.net;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
 import dev.millrace.engine.net.transport.TransportChoice;
 import java.io.IOException;
 import java.util.List;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs {@link FakeExecutor} in a separate process, for tests with resource limits and for
@@ -16,7 +13,6 @@ final class FakeServerMain {
   private FakeServerMain() {}
 
   public static void main(String[] arguments) throws IOException {
-    ((Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME)).setLevel(Level.OFF);
     NetworkOptions options =
         NetworkOptions.on(
                 List.of("127.0.0.1"),

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class FileDescriptorsTest {
   private static final String PING = "PING\r\n";
   // The server's file descriptor limit. It leaves room for the jars on the test class path, which
-  // the JVM opens lazily and which need about 200 descriptors.
+  // the JVM opens lazily.
   private static final int DESCRIPTORS = 360;
   private static final int WINDOWS = 8;
   private static final long WINDOW_MILLIS = 1500;

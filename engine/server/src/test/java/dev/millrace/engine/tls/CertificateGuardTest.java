@@ -16,7 +16,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** When the security provider is in the JVM. No test decodes malformed Base64. */
 class CertificateGuardTest {
-  static final Base64Flaw REACHABLE = new Base64Flaw(Runtime.Version.parse("25.0.3"), true, true);
+  private static final Base64Flaw REACHABLE =
+      new Base64Flaw(Runtime.Version.parse("25.0.3"), true, true);
 
   private static List<String> providers() {
     return Arrays.stream(Security.getProviders()).map(Provider::getName).toList();

@@ -60,6 +60,8 @@ class ServerEngineTest {
   private static final String AES128 = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256";
   private static final String AES256 = "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384";
   private static final String CHACHA = "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256";
+  private static final Base64Flaw REACHABLE_FLAW =
+      new Base64Flaw(Runtime.Version.parse("25.0.3"), true, true);
 
   enum Variant {
     BORINGSSL_12("boringssl", "boringssl", "TLSv1.2"),
@@ -195,7 +197,7 @@ class ServerEngineTest {
   @EnumSource
   void shouldRefuseACertificateThatAPeerSendsAsPem(Variant variant) throws Exception {
     try (CertificateGuard guard = new CertificateGuard()) {
-      guard.enable(CertificateGuardTest.REACHABLE);
+      guard.enable(REACHABLE_FLAW);
       Tls tls = read(variant);
       X509Certificate authority = client.getCertificatePathWithRoot()[1];
 
@@ -222,7 +224,7 @@ class ServerEngineTest {
   void otherCodeInTheJvmShouldStillReadPemCertificates() throws Exception {
     try (CertificateGuard guard = new CertificateGuard();
         InputStream pem = Files.newInputStream(certificates.caFile())) {
-      guard.enable(CertificateGuardTest.REACHABLE);
+      guard.enable(REACHABLE_FLAW);
       assertThat(CertificateFactory.getInstance("X.509").generateCertificate(pem))
           .isEqualTo(client.getCertificatePathWithRoot()[1]);
     }
