@@ -2,11 +2,8 @@ package dev.millrace.engine.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -17,34 +14,24 @@ class GlobalArrayTest {
       "local all = '' for k, v in pairs(ARGV) do all = all .. k .. '=' .. v .. ' ' end"
           + " return all .. #ARGV .. ' ' .. tostring(getmetatable(ARGV))";
 
-  private final LuaState state = new LuaState(64 << 20, () -> false, () -> "");
-  private final GlobalArray argv =
-      new Sandbox(state, new RandomNumbers(), List.of(), Sandbox.Dialect.LATER)
-          .globalArray(new LuaText("ARGV"));
-
-  @BeforeAll
-  static void load() throws IOException {
-    LuaLibrary.load(List.of());
-  }
+  private final LuaFixture fixture = new LuaFixture();
+  private final GlobalArray argv = fixture.installSandbox().globalArray(new LuaText("ARGV"));
 
   @AfterEach
   void close() {
-    state.close();
+    fixture.close();
   }
 
-  private String run(String source, String... arguments) {
-    long lua = state.main();
+  /** Runs a script with these arguments in ARGV. */
+  private String eval(String source, String... arguments) {
+    long lua = fixture.state.main();
     argv.pushNew(arguments.length);
     for (int i = 0; i < arguments.length; i++) {
       LuaValues.push(lua, arguments[i]);
       LuaApi.rawSetAt(lua, -2, i + 1);
     }
     LuaApi.setTop(lua, -2);
-    assertThat(state.load(lua, source.getBytes(StandardCharsets.US_ASCII), "@test")).isTrue();
-    boolean _ = state.call(0, 1, false);
-    String result = LuaValues.describe(lua, -1);
-    state.endCall();
-    return result;
+    return fixture.runAndEndCall(source);
   }
 
   @ParameterizedTest
@@ -61,34 +48,34 @@ class GlobalArrayTest {
         "collectgarbage()"
       })
   void theNextScriptShouldSeeOnlyItsOwnArguments(String earlier) {
-    run(earlier, "x", "y");
-    assertThat(run(DESCRIBE, "a", "b")).isEqualTo("1=a 2=b 2 nil");
-    run(earlier, "x", "y");
-    assertThat(run(DESCRIBE, "c")).isEqualTo("1=c 1 nil");
-    run(earlier);
-    assertThat(run(DESCRIBE)).isEqualTo("0 nil");
-    assertThat(run(DESCRIBE, "d", "e")).isEqualTo("1=d 2=e 2 nil");
+    eval(earlier, "x", "y");
+    assertThat(eval(DESCRIBE, "a", "b")).isEqualTo("1=a 2=b 2 nil");
+    eval(earlier, "x", "y");
+    assertThat(eval(DESCRIBE, "c")).isEqualTo("1=c 1 nil");
+    eval(earlier);
+    assertThat(eval(DESCRIBE)).isEqualTo("0 nil");
+    assertThat(eval(DESCRIBE, "d", "e")).isEqualTo("1=d 2=e 2 nil");
   }
 
   @Test
   void anUnchangedArrayShouldBeReused() {
-    String first = run("return tostring(ARGV)", "a");
-    run("");
-    assertThat(run("return tostring(ARGV)", "b")).isEqualTo(first);
+    String first = eval("return tostring(ARGV)", "a");
+    eval("");
+    assertThat(eval("return tostring(ARGV)", "b")).isEqualTo(first);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"ARGV[1]", "ARGV.name"})
   void anArrayThatIsNotInUseShouldKeepNothingAlive(String place) {
-    run(place + " = string.rep('x', 4000000)", "a");
-    run("collectgarbage()");
-    assertThat(state.usedBytes()).isLessThan(3_000_000);
+    eval(place + " = string.rep('x', 4000000)", "a");
+    eval("collectgarbage()");
+    assertThat(fixture.state.usedBytes()).isLessThan(3_000_000);
   }
 
   @Test
   void aScriptShouldHaveNoEnvironmentInWhichToKeepAnArray() {
     for (String function : List.of("setfenv", "getfenv", "newproxy", "debug")) {
-      assertThat(run("return rawget(_G, '" + function + "')")).isEqualTo("nil");
+      assertThat(eval("return rawget(_G, '" + function + "')")).isEqualTo("nil");
     }
   }
 }

@@ -2,15 +2,11 @@ package dev.millrace.engine.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
 import java.lang.foreign.Arena;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.List;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -20,30 +16,15 @@ class LuaHeapTest {
   private static final byte PAUSED = 0;
   private static final byte SWEEPING_STRINGS = 2;
 
-  private final LuaState state = new LuaState(64 << 20, () -> false, () -> "");
+  private final LuaFixture fixture = new LuaFixture();
+  private final LuaState state = fixture.state;
   private final long lua = state.main();
   private final long global = LuaLayout.global(lua);
   private final RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(1);
 
-  @BeforeAll
-  static void load() throws IOException {
-    LuaLibrary.load(List.of());
-  }
-
-  /** Closing also asserts that each block was freed with the size that it was allocated with. */
   @AfterEach
   void close() {
-    state.close();
-  }
-
-  private String run(String source) {
-    assertThat(state.load(lua, source.getBytes(StandardCharsets.US_ASCII), "@test")).isTrue();
-    if (!state.call(0, 1, false)) {
-      LuaValues.field(lua, LuaApi.top(lua), "err");
-    }
-    String result = LuaValues.describe(lua, -1);
-    LuaApi.setTop(lua, LuaState.BASE);
-    return result;
+    fixture.close();
   }
 
   private byte phase() {
@@ -112,7 +93,7 @@ class LuaHeapTest {
 
   @Test
   void aDeadStringThatIsUsedAgainShouldSurviveTheSweep() {
-    run("collectgarbage('setstepmul', 1) collectgarbage()");
+    fixture.run("collectgarbage('setstepmul', 1) collectgarbage()");
     LuaValues.push(lua, "used again");
     LuaApi.setTop(lua, LuaState.BASE);
     markAll();
@@ -127,9 +108,9 @@ class LuaHeapTest {
 
   @Test
   void javaShouldFreeDeadStringsTablesFunctionsAndUpvalues() {
-    run("collectgarbage('setstepmul', 1) collectgarbage()");
+    fixture.run("collectgarbage('setstepmul', 1) collectgarbage()");
     long before = state.usedBytes();
-    run(
+    fixture.run(
         "collectgarbage('stop') for i = 1, 1000 do"
             + " local t = {i, name = 'x' .. i, string.gmatch('', '')} local f = function() return t end end");
     assertThat(state.usedBytes()).isGreaterThan(before + 300_000);
@@ -184,6 +165,6 @@ class LuaHeapTest {
         return 'intact'
         """
             .formatted(collectorSpeed);
-    assertThat(run(script)).isEqualTo("intact");
+    assertThat(fixture.run(script)).isEqualTo("intact");
   }
 }

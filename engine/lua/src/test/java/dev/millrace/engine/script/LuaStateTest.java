@@ -2,10 +2,7 @@ package dev.millrace.engine.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.util.List;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests the mitigations for known Lua 5.1 bugs. */
@@ -19,32 +16,16 @@ class LuaStateTest {
           + " for i = 1, 100 do getmetatable(newproxy(true)).__gc ="
           + " function() _G[1] = _G[1] + 1 end end return 100";
 
-  @BeforeAll
-  static void load() throws IOException {
-    LuaLibrary.load(List.of());
-  }
+  private final LuaFixture fixture = new LuaFixture();
+  private final LuaState state = fixture.state;
 
-  private static LuaState newState() {
-    return new LuaState(64 << 20, () -> false, () -> "");
-  }
-
-  private static boolean load(LuaState state, String source) {
-    return state.load(state.main(), source.getBytes(StandardCharsets.ISO_8859_1), "@test\0name");
-  }
-
-  /** Runs code without a sandbox, and returns the result or error as text. */
-  private static String run(LuaState state, String source) {
-    long lua = state.main();
-    if (load(state, source) && !state.call(0, 1, false)) {
-      LuaValues.field(lua, LuaApi.top(lua), "err");
-    }
-    String text = LuaValues.describe(lua, -1);
-    LuaApi.setTop(lua, LuaState.BASE);
-    return text;
+  @AfterEach
+  void close() {
+    fixture.close();
   }
 
   /** Returns how many {@link #GARBAGE} objects were collected, without allocating in Lua. */
-  private static int collected(LuaState state) {
+  private int collected() {
     LuaApi.rawGetAt(state.main(), LuaApi.GLOBALS, 1);
     int count = (int) LuaApi.toNumber(state.main(), -1);
     LuaApi.setTop(state.main(), LuaState.BASE);
@@ -53,73 +34,61 @@ class LuaStateTest {
 
   @Test
   void shouldNotRunTheGcWhileParsing() {
-    try (LuaState state = newState()) {
-      StringBuilder source = new StringBuilder("local t = {}");
-      for (int i = 0; i < 20_000; i++) {
-        source.append(" t.name").append(i).append(" = 1");
-      }
-      assertThat(run(state, GARBAGE)).isEqualTo("100");
-      assertThat(collected(state)).isZero();
-      // Parsing 20,000 identifiers grows the Lua heap severalfold, which would normally trigger a
-      // GC.
-      assertThat(load(state, source.toString())).isTrue();
-      assertThat(collected(state)).isZero();
-      assertThat(run(state, "return 'the first string afterwards'")).isNotEmpty();
-      assertThat(collected(state)).isEqualTo(100);
+    StringBuilder source = new StringBuilder("local t = {}");
+    for (int i = 0; i < 20_000; i++) {
+      source.append(" t.name").append(i).append(" = 1");
     }
+    assertThat(fixture.run(GARBAGE)).isEqualTo("100");
+    assertThat(collected()).isZero();
+    // Parsing 20,000 identifiers grows the Lua heap severalfold, which would normally trigger a
+    // GC.
+    assertThat(fixture.load(source.toString())).isTrue();
+    assertThat(collected()).isZero();
+    assertThat(fixture.run("return 'the first string afterwards'")).isNotEmpty();
+    assertThat(collected()).isEqualTo(100);
   }
 
   @Test
   void loadShouldPushOnlyTheFunctionOrTheErrorMessage() {
-    try (LuaState state = newState()) {
-      assertThat(load(state, "return 1")).isTrue();
-      assertThat(LuaApi.top(state.main())).isEqualTo(LuaState.BASE + 1);
-      assertThat(LuaApi.type(state.main(), -1)).isEqualTo(LuaApi.TYPE_FUNCTION);
-      assertThat(load(state, "return return")).isFalse();
-      assertThat(LuaApi.top(state.main())).isEqualTo(LuaState.BASE + 2);
-      assertThat(LuaValues.text(state.main(), -1)).startsWith("test:1: unexpected symbol");
-    }
+    assertThat(fixture.load("return 1")).isTrue();
+    assertThat(LuaApi.top(state.main())).isEqualTo(LuaState.BASE + 1);
+    assertThat(LuaApi.type(state.main(), -1)).isEqualTo(LuaApi.TYPE_FUNCTION);
+    assertThat(fixture.load("return return")).isFalse();
+    assertThat(LuaApi.top(state.main())).isEqualTo(LuaState.BASE + 2);
+    assertThat(LuaValues.text(state.main(), -1)).startsWith("test:1: unexpected symbol");
   }
 
   @Test
   void shouldRejectOverlongStringDelimiters() {
-    try (LuaState state = newState()) {
-      String longest = "=".repeat(LuaState.DELIMITER_MAX);
-      String string = "return [%s[text]%s]";
-      assertThat(run(state, string.formatted(longest, longest))).isEqualTo("text");
-      assertThat(run(state, string.formatted(longest + "=", longest + "=")))
-          .isEqualTo("long string delimiter too long");
-    }
+    String longest = "=".repeat(LuaState.DELIMITER_MAX);
+    String string = "return [%s[text]%s]";
+    assertThat(fixture.run(string.formatted(longest, longest))).isEqualTo("text");
+    assertThat(fixture.load(string.formatted(longest + "=", longest + "="))).isFalse();
+    assertThat(LuaValues.text(state.main(), -1)).isEqualTo("long string delimiter too long");
   }
 
   @Test
   void l7_anArrayOfAStacksSizeThatShrinksShouldGiveBackAllItsMemory() {
-    try (LuaState state = newState()) {
-      String script =
-          "for round = 1, 100 do local t = {string.byte(string.rep('x', 45), 1, 45)}"
-              + " for i = 17, 45 do t[i] = nil end t.x = 1 end collectgarbage()";
-      run(state, script);
-      long before = state.usedBytes();
-      run(state, script);
-      assertThat(state.usedBytes()).isLessThan(before + LuaMemory.STACK_MARGIN_BYTES);
-    }
+    String script =
+        "for round = 1, 100 do local t = {string.byte(string.rep('x', 45), 1, 45)}"
+            + " for i = 17, 45 do t[i] = nil end t.x = 1 end collectgarbage()";
+    fixture.run(script);
+    long before = state.usedBytes();
+    fixture.run(script);
+    assertThat(state.usedBytes()).isLessThan(before + LuaMemory.STACK_MARGIN_BYTES);
   }
 
   @Test
   void shouldAllocateEachLuaStackWithASafetyMargin() {
-    try (LuaState state = newState()) {
-      run(state, "kept = {}");
-      long before = state.usedBytes();
-      run(state, "for i = 1, 100 do kept[i] = coroutine.create(function() end) end");
-      assertThat(state.usedBytes() - before).isGreaterThan(100L * LuaMemory.STACK_MARGIN_BYTES);
-      // Grow the coroutine stacks so that Lua reallocates them. Then free them, and check that
-      // their memory is released.
-      run(
-          state,
-          "for i = 1, 100 do kept[i] = coroutine.create(function(...) return select('#', ...) end)"
-              + " coroutine.resume(kept[i], unpack({}, 1, 500)) end");
-      run(state, "kept = nil collectgarbage() collectgarbage()");
-      assertThat(state.usedBytes()).isLessThan(before + 50_000);
-    }
+    fixture.run("kept = {}");
+    long before = state.usedBytes();
+    fixture.run("for i = 1, 100 do kept[i] = coroutine.create(function() end) end");
+    assertThat(state.usedBytes() - before).isGreaterThan(100L * LuaMemory.STACK_MARGIN_BYTES);
+    // Grow the coroutine stacks so that Lua reallocates them. Then free them, and check that
+    // their memory is released.
+    fixture.run("for i = 1, 100 do kept[i] = coroutine.create(function(...) return select('#', ...) end)"
+            + " coroutine.resume(kept[i], unpack({}, 1, 500)) end");
+    fixture.run("kept = nil collectgarbage() collectgarbage()");
+    assertThat(state.usedBytes()).isLessThan(before + 50_000);
   }
 }
