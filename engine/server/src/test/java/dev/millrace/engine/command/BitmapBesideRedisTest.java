@@ -21,6 +21,7 @@ class BitmapBesideRedisTest {
 
   @ParameterizedTest
   @ValueSource(longs = 1)
+  @Tag("quick")
   void shouldReplyAndPropagateAsRedisDoes(long seed) throws IOException {
     RealRedis redis = RealRedis.start("--appendonly", "yes", "--auto-aof-rewrite-percentage", "0");
     try (SideBySide both = new SideBySide(redis, "seed " + seed, seed, CLIENTS)) {

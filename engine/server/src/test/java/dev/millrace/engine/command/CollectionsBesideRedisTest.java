@@ -22,6 +22,7 @@ class CollectionsBesideRedisTest {
 
   @ParameterizedTest
   @ValueSource(longs = 1)
+  @Tag("quick")
   void hashCommandsShouldMatchRedis(long seed) throws IOException {
     RealRedis redis = RealRedis.start("--appendonly", "yes", "--auto-aof-rewrite-percentage", "0");
     try (SideBySide both = new SideBySide(redis, "seed " + seed, seed, CLIENTS)) {
@@ -51,8 +52,14 @@ class CollectionsBesideRedisTest {
     }
   }
 
+  @Test
+  @Tag("quick")
+  void oneRunOfSetCommandsShouldMatchRedis() {
+    allSetCommandsShouldReplyAsRedisDoes(3);
+  }
+
   @ParameterizedTest
-  @ValueSource(longs = {3, 4, 5})
+  @ValueSource(longs = {4, 5})
   void allSetCommandsShouldReplyAsRedisDoes(long seed) {
     try (SideBySide both = new SideBySide("seed " + seed, seed, CLIENTS)) {
       SetMix mix = new SetMix(both, new SplittableRandom(seed), CLIENTS, true);

@@ -4,6 +4,7 @@ import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.testing.RealRedis;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -13,8 +14,14 @@ class CommandsBesideRedisTest {
   private static final int COMMANDS = 2_500;
   private static final int CLIENTS = 4;
 
+  @Test
+  @Tag("quick")
+  void oneRunOfStringKeyAndExpiryCommandsShouldMatchRedis() {
+    shouldReplyAsRedisDoes(1);
+  }
+
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+  @ValueSource(longs = {2, 3, 4, 5, 6})
   void shouldReplyAsRedisDoes(long seed) {
     try (SideBySide both = new SideBySide("seed " + seed, seed, CLIENTS)) {
       new CommandMix(both, new SplittableRandom(seed), CLIENTS).run(COMMANDS);

@@ -20,8 +20,14 @@ class HyperLogLogBesideRedisTest {
   private static final int COMMANDS = Integer.getInteger("millrace.differential", 1_500);
   private static final int CLIENTS = 2;
 
+  @Test
+  @Tag("quick")
+  void oneRunOfRandomCommandsShouldMatchRedis() throws IOException {
+    randomCommandsShouldMatchRedis(2, 300);
+  }
+
   @ParameterizedTest
-  @CsvSource({"1, 3000", "2, 300", "3, 40", "4, 0"})
+  @CsvSource({"1, 3000", "3, 40", "4, 0"})
   void randomCommandsShouldMatchRedis(long seed, int sparseBytesMax) throws IOException {
     RealRedis redis =
         RealRedis.start(

@@ -20,6 +20,7 @@ class ListsBesideRedisTest {
 
   @ParameterizedTest
   @ValueSource(longs = 1)
+  @Tag("quick")
   void shouldReplyAsRedisDoes(long seed) {
     try (SideBySide both = new SideBySide("seed " + seed, seed, CLIENTS)) {
       new ListMix(both, new SplittableRandom(seed), CLIENTS).run(COMMANDS);

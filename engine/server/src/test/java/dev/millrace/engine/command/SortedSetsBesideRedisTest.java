@@ -25,8 +25,14 @@ class SortedSetsBesideRedisTest {
   private static final int PROPAGATED = 500;
   private static final int CLIENTS = 2;
 
+  @Test
+  @Tag("quick")
+  void oneRunOfSortedSetCommandsShouldMatchRedis() throws ConfigException {
+    shouldReplyAsRedisDoes(1, 8, 64);
+  }
+
   @ParameterizedTest
-  @CsvSource({"1,8,64", "2,128,64", "3,0,64", "4,16,4", "5,128,64", "6,5,3"})
+  @CsvSource({"2,128,64", "3,0,64", "4,16,4", "5,128,64", "6,5,3"})
   void shouldReplyAsRedisDoes(long seed, int entries, int value) throws ConfigException {
     RealRedis redis =
         RealRedis.start(
@@ -93,8 +99,14 @@ class SortedSetsBesideRedisTest {
     }
   }
 
+  @Test
+  @Tag("quick")
+  void oneRunOfGeoCommandsShouldMatchRedis() {
+    geoCommandsShouldMatchRedis(1);
+  }
+
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3})
+  @ValueSource(longs = {2, 3})
   void geoCommandsShouldMatchRedis(long seed) {
     try (SideBySide both = new SideBySide("geo, seed " + seed, seed, CLIENTS)) {
       SplittableRandom random = new SplittableRandom(seed);

@@ -25,6 +25,7 @@ class StreamsBesideRedisTest {
 
   @ParameterizedTest
   @ValueSource(longs = 1)
+  @Tag("quick")
   void shouldReplyAsRedisDoes(long seed) throws IOException {
     int entries = 2 + (int) (seed % 7);
     int bytes = seed % 3 == 0 ? 300 : 4096;

@@ -108,11 +108,13 @@ class ScriptsBesideRedisTest {
   }
 
   @Test
+  @Tag("quick")
   void shouldAnswerScriptsAsRedisDoes() throws Exception {
     compare("evaluate.txt");
   }
 
   @Test
+  @Tag("quick")
   void scriptsShouldMatchRedisForEveryDataType() throws Exception {
     compare("types.txt");
   }
