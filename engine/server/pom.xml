@@ -106,7 +106,7 @@
       <id>kept-state</id>
       <properties>
         <targetClasses>*.Rewrites,*.ReplicaLinks,*.Feeder,*.AbsentReplicas,*.InheritedReplicas,*.ReplicaClaims,*.ReplicaSender,*.ReplicaRole,*.StreamOwnership,*.ReplyGate,*.aof.transfer.*Transfer,*.TransferScheduler,*.WaitingTransfers,*.TurnQueue</targetClasses>
-        <targetTests>*.engine.integration.*Test,*.engine.persistence.*Test,*.engine.pipeline.*Test,*.engine.following.*Test,*.engine.replication.*Test,*.engine.server.*Test,*.aof.transfer.*Test,*.PsyncAofTest,*.TransferEndsTest,*.ServerSimulationTest$DefaultSeeds</targetTests>
+        <targetTests>*.engine.integration.*Test,*.engine.persistence.*Test,*.engine.pipeline.*Test,*.engine.following.*Test,*.engine.replication.*Test,*.engine.server.*Test,*.engine.startup.RestartTest,*.aof.transfer.*Test,*.PsyncAofTest,*.TransferEndsTest,*.ServerSimulationTest$DefaultSeeds</targetTests>
         <millrace.mutantsPerClass>10</millrace.mutantsPerClass>
         <millrace.mutants.excludedTags>long,server&amp;!simulated</millrace.mutants.excludedTags>
         <millrace.defaultSeeds>10</millrace.defaultSeeds>
