@@ -38,6 +38,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * Runs every write command, plugins included, while a snapshot has not saved its keys. The file
  * must hold them as they were before. The server is simulated, so that the test can hold its scan.
+ *
+ * <p>It runs them on small, packed, medium and large values, and on a large one that is partly
+ * saved. It fails if a write command of the command table has no line in {@code WriteExamples}.
  */
 @Tag("slow")
 class UnsavedKeysTest {

@@ -28,7 +28,16 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Restores from the directories of simulated servers, and compares the result with the model. */
+/**
+ * Restores from the directories of simulated servers, and compares the result with the model.
+ *
+ * <p>It restores the dataset and single keys, also those whose values came by way of other keys, at
+ * drawn offsets of the runs of {@code ServerScenario}, half of which begin from an RDB file: the
+ * result equals the model, or is refused outside the period that the server reports, or between a
+ * gap and the next base. After a base came first, it also restores the replica to before the outage
+ * while the gap is open, by the same rule. Once the gap is closed, each of the outage's first 10
+ * seconds with writes must lead to the same offset as on the master.
+ */
 @Tag("slow")
 class RestoreSimulationTest {
   private static final int DEFAULT_SEEDS = 10;
