@@ -81,11 +81,32 @@
 
   <profiles>
     <profile>
+      <!-- Test jars are not built when maven.test.skip is set. -->
+      <id>with-tests</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>dev.millrace</groupId>
+          <artifactId>millrace-dataset</artifactId>
+          <type>test-jar</type>
+        </dependency>
+        <dependency>
+          <groupId>dev.millrace</groupId>
+          <artifactId>millrace-network</artifactId>
+          <type>test-jar</type>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
       <!-- PIT on the classes of lower modules that keep state between calls, against the tests of whole servers: see TESTING.md. -->
       <id>kept-state</id>
       <properties>
         <targetClasses>*.Rewrites,*.ReplicaLinks,*.Feeder,*.AbsentReplicas,*.InheritedReplicas,*.ReplicaClaims,*.ReplicaSender,*.ReplicaRole,*.StreamOwnership,*.ReplyGate,*.aof.transfer.*Transfer,*.TransferScheduler,*.WaitingTransfers,*.TurnQueue</targetClasses>
-        <targetTests>*.engine.integration.*Test,*.engine.persistence.*Test,*.engine.pipeline.*Test,*.engine.following.*Test,*.engine.replication.*Test,*.engine.server.*Test,*.aof.transfer.*Test,*.PsyncAofTest,*.TransferEndsTest,*.ServerSimulationTest$DefaultSeeds</targetTests>
+        <targetTests>*.engine.integration.*Test,*.engine.persistence.*Test,*.engine.pipeline.*Test,*.engine.following.*Test,*.engine.replication.*Test,*.engine.server.*Test,*.engine.startup.RestartTest,*.aof.transfer.*Test,*.PsyncAofTest,*.TransferEndsTest,*.ServerSimulationTest$DefaultSeeds</targetTests>
         <millrace.mutantsPerClass>10</millrace.mutantsPerClass>
         <millrace.mutants.excludedTags>long,server&amp;!simulated</millrace.mutants.excludedTags>
         <millrace.defaultSeeds>10</millrace.defaultSeeds>

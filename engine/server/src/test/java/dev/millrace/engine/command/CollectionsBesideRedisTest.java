@@ -22,6 +22,7 @@ class CollectionsBesideRedisTest {
 
   @ParameterizedTest
   @ValueSource(longs = 1)
+  @Tag("quick")
   void hashCommandsShouldMatchRedis(long seed) throws IOException {
     RealRedis redis = RealRedis.start("--appendonly", "yes", "--auto-aof-rewrite-percentage", "0");
     try (SideBySide both = new SideBySide(redis, "seed " + seed, seed, CLIENTS)) {
@@ -51,8 +52,14 @@ class CollectionsBesideRedisTest {
     }
   }
 
+  @Test
+  @Tag("quick")
+  void oneRunOfSetCommandsShouldMatchRedis() {
+    allSetCommandsShouldReplyAsRedisDoes(3);
+  }
+
   @ParameterizedTest
-  @ValueSource(longs = {3, 4, 5})
+  @ValueSource(longs = {4, 5})
   void allSetCommandsShouldReplyAsRedisDoes(long seed) {
     try (SideBySide both = new SideBySide("seed " + seed, seed, CLIENTS)) {
       SetMix mix = new SetMix(both, new SplittableRandom(seed), CLIENTS, true);
@@ -110,9 +117,9 @@ class CollectionsBesideRedisTest {
   private static void compareStreams(long seed, SideBySide both, RealRedis redis)
       throws IOException {
     List<List<String>> ours = both.runner().takeStreamArguments();
-    List<List<String>> theirs = StreamBesideRedisTest.appendOnlyFile(redis);
+    List<List<String>> theirs = PropagationBesideRedisTest.appendOnlyFile(redis);
     for (int i = 0; i < Math.min(ours.size(), theirs.size()); i++) {
-      assertThat(StreamBesideRedisTest.isSame(ours.get(i), theirs.get(i)))
+      assertThat(PropagationBesideRedisTest.isSame(ours.get(i), theirs.get(i)))
           .as("seed %d, effect %d: %s beside %s", seed, i, ours.get(i), theirs.get(i))
           .isTrue();
     }

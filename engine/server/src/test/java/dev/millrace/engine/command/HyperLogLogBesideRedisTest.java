@@ -20,8 +20,14 @@ class HyperLogLogBesideRedisTest {
   private static final int COMMANDS = Integer.getInteger("millrace.differential", 1_500);
   private static final int CLIENTS = 2;
 
+  @Test
+  @Tag("quick")
+  void oneRunOfRandomCommandsShouldMatchRedis() throws IOException {
+    randomCommandsShouldMatchRedis(2, 300);
+  }
+
   @ParameterizedTest
-  @CsvSource({"1, 3000", "2, 300", "3, 40", "4, 0"})
+  @CsvSource({"1, 3000", "3, 40", "4, 0"})
   void randomCommandsShouldMatchRedis(long seed, int sparseBytesMax) throws IOException {
     RealRedis redis =
         RealRedis.start(
@@ -35,9 +41,9 @@ class HyperLogLogBesideRedisTest {
       both.runner().sparseBytesMax(sparseBytesMax);
       new HyperLogLogMix(both, new SplittableRandom(seed), CLIENTS).run(COMMANDS);
       List<List<String>> ours = both.runner().takeStreamArguments();
-      List<List<String>> theirs = StreamBesideRedisTest.appendOnlyFile(redis);
+      List<List<String>> theirs = PropagationBesideRedisTest.appendOnlyFile(redis);
       for (int i = 0; i < Math.min(ours.size(), theirs.size()); i++) {
-        assertThat(StreamBesideRedisTest.isSame(ours.get(i), theirs.get(i)))
+        assertThat(PropagationBesideRedisTest.isSame(ours.get(i), theirs.get(i)))
             .as("seed %d, effect %d: %s beside %s", seed, i, ours.get(i), theirs.get(i))
             .isTrue();
       }

@@ -25,8 +25,14 @@ class SortedSetsBesideRedisTest {
   private static final int PROPAGATED = 500;
   private static final int CLIENTS = 2;
 
+  @Test
+  @Tag("quick")
+  void oneRunOfSortedSetCommandsShouldMatchRedis() throws ConfigException {
+    shouldReplyAsRedisDoes(1, 8, 64);
+  }
+
   @ParameterizedTest
-  @CsvSource({"1,8,64", "2,128,64", "3,0,64", "4,16,4", "5,128,64", "6,5,3"})
+  @CsvSource({"2,128,64", "3,0,64", "4,16,4", "5,128,64", "6,5,3"})
   void shouldReplyAsRedisDoes(long seed, int entries, int value) throws ConfigException {
     RealRedis redis =
         RealRedis.start(
@@ -93,8 +99,14 @@ class SortedSetsBesideRedisTest {
     }
   }
 
+  @Test
+  @Tag("quick")
+  void oneRunOfGeoCommandsShouldMatchRedis() {
+    geoCommandsShouldMatchRedis(1);
+  }
+
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3})
+  @ValueSource(longs = {2, 3})
   void geoCommandsShouldMatchRedis(long seed) {
     try (SideBySide both = new SideBySide("geo, seed " + seed, seed, CLIENTS)) {
       SplittableRandom random = new SplittableRandom(seed);
@@ -123,9 +135,9 @@ class SortedSetsBesideRedisTest {
         places.one(random.nextInt(CLIENTS));
       }
       List<List<String>> ours = both.runner().takeStreamArguments();
-      List<List<String>> theirs = StreamBesideRedisTest.appendOnlyFile(redis);
+      List<List<String>> theirs = PropagationBesideRedisTest.appendOnlyFile(redis);
       for (int i = 0; i < Math.min(ours.size(), theirs.size()); i++) {
-        assertThat(StreamBesideRedisTest.isSame(ours.get(i), theirs.get(i)))
+        assertThat(PropagationBesideRedisTest.isSame(ours.get(i), theirs.get(i)))
             .as(
                 "seed %d, effect %d: %s beside %s, after %s",
                 seed, i, ours.get(i), theirs.get(i), ours.subList(Math.max(0, i - 3), i))
