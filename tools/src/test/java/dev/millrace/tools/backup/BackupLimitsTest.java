@@ -31,8 +31,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import picocli.CommandLine;
 
 /**
- * Works out from docs/backup.md which times a pruned backup must still cover, and restores them. It
- * never asks the backup what it covers.
+ * Works out from docs/reference/backup.md which times a pruned backup must still cover, and
+ * restores them. It never asks the backup what it covers.
  */
 @Tag("slow")
 @SuppressWarnings("NullAway.Init") // each test calls start()

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the commands of backup.md, restore.md and buckets.md, in order, with this test's directories
- * and server.
+ * Runs the commands of the reference's backup.md, restore.md and buckets.md, in order, with this
+ * test's directories and server.
  */
 @Timeout(120)
 @Tag("server")
@@ -98,7 +98,7 @@ class BackupPageTest {
   }
 
   private static Stream<String> commands() throws IOException {
-    return (page("backup") + page("restore") + page("buckets"))
+    return (page("reference/backup") + page("reference/restore") + page("reference/buckets"))
         .lines()
         .filter(line -> line.startsWith("./millrace "));
   }

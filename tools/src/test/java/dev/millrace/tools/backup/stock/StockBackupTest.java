@@ -170,7 +170,7 @@ class StockBackupTest {
   private RealRedis startSource() throws IOException {
     String rules =
         Pattern.compile("A backup needs `([^`]*)`")
-            .matcher(ManualPages.page("backup"))
+            .matcher(ManualPages.page("reference/backup"))
             .results()
             .findFirst()
             .orElseThrow()
