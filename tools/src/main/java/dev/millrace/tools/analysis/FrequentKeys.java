@@ -82,7 +82,8 @@ final class FrequentKeys {
   /**
    * Whether the heaviest key is a hot key. It is hot if its weight exceeds 2 × the mean + 6
    * standard deviations. It is also hot if it has over 20 % of the total weight and is over twice
-   * as heavy as the average other key.
+   * as heavy as the average other key. Among more than 12,288 keys, it needs at least 0.016 % of
+   * the total.
    */
   boolean hasHotKey() {
     // Once the sketch has overflowed, the number of distinct keys is unknown, so use the sketch's

@@ -2,7 +2,7 @@ package dev.millrace.tools.backup;
 
 /**
  * The pause before a backup reconnects. Each full sync costs the master a snapshot, so the pause
- * doubles after each one that fails. After any other failure it is a second.
+ * doubles after each one that fails, up to a minute. After any other failure it is a second.
  *
  * <p>Owned by: one thread.
  */

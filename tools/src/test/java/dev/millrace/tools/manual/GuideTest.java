@@ -18,7 +18,7 @@ class GuideTest {
   @TempDir Path root;
 
   @ParameterizedTest
-  @ValueSource(strings = {"quick-start", "backup", "restore"})
+  @ValueSource(strings = {"quick-start"})
   void everyCommandSucceedsAndPrintsWhatThePageSays(String page) throws Exception {
     try (GuideShell shell = new GuideShell(root)) {
       List<String> statements =

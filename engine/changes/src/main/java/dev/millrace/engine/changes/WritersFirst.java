@@ -8,6 +8,9 @@ import java.util.function.DoubleSupplier;
  * the CPU, consumers get a small CPU share and catch up after the peak. A consumer that lags by
  * half the retention limit is not throttled.
  *
+ * <p>Throttling begins when the server receives more than about 1 MB of writes per second and CPU
+ * use is above 80 %. It stops below 70 %.
+ *
  * <p>Owned by: one thread.
  */
 final class WritersFirst {

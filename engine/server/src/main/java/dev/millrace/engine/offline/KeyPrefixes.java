@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * by {@code *} if it looks like an ID, or if too many different parts occur at that position. Only
  * new trie nodes are allocated, and their number is bounded (law L7).
  *
+ * <p>A part is too long beyond 48 bytes. Too many are more than 64 different parts, or more than
+ * 1,024 at the first position.
+ *
  * <p>Owned by: one thread.
  */
 @SuppressWarnings("ByteBufferBackingArray") // Every buffer here wraps a whole array.

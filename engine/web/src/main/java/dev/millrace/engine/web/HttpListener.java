@@ -34,7 +34,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Serves one HTTP request per connection, and limits the number, lifetime and input size of
  * connections (law L7). No thread waits for a client. At the connection limit, a new connection
- * evicts an old one, so stalled clients cannot block a health check.
+ * evicts the oldest incomplete request, or else the oldest connection, so stalled clients cannot
+ * block a health check.
  *
  * <p>Owned by: http thread.
  */

@@ -8,6 +8,11 @@ package dev.millrace.engine.cluster.state;
  * Valkey too. It counts as down from the last sign that it was serving until 2 s after such a
  * packet, unless this replica was meanwhile stopped, frozen or cut off from all other nodes.
  *
+ * <p>A replica can prove that it was current if it saw the master's new process start, and, judging
+ * by its own lag and by the cluster bus, can have missed at most 3 s of the master's writes. Since
+ * it was last current, it must not have been stopped, been frozen for more than 1.5 s, or gone more
+ * than 3 s without a packet from some node. Nor may the master have flagged it as failing.
+ *
  * <p>Owned by: executor thread. Times are Unix milliseconds.
  */
 final class MasterDowntime {
