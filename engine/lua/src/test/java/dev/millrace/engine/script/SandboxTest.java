@@ -11,6 +11,33 @@ class SandboxTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"table.insert(t, i)", "rawset(t, i, i)", "rawset(t, -i, i)"})
+  void l7_aTableShouldNotDoubleBeyondTheMemoryLimit(String growth) {
+    try (LuaFixture fixture = new LuaFixture(BYTES_MAX)) {
+      Sandbox _ = fixture.installSandbox();
+      String fill =
+          "local t = {} pcall(function() for i = 1, 3000000 do %s end end)"
+              + " return collectgarbage('count') * 1024";
+
+      double bytes = Double.parseDouble(fixture.run(fill.formatted(growth)));
+      assertThat(bytes).isBetween(BYTES_MAX / 4.0, (double) BYTES_MAX);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"i", "-i"})
+  void aTableThatCannotGrowShouldStillTakeNewValuesForItsKeys(String key) {
+    try (LuaFixture fixture = new LuaFixture(BYTES_MAX)) {
+      Sandbox _ = fixture.installSandbox();
+      String script =
+          "local t = {} pcall(function() for i = 1, 3000000 do rawset(t, %1$s, i) end end)"
+              + " local i = 7 rawset(t, %1$s, 'new') return t[%1$s]";
+
+      assertThat(fixture.run(script.formatted(key))).isEqualTo("new");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"table.insert(t, i)", "rawset(t, i, i)", "rawset(t, -i, i)"})
   void l7_aTableThatOnlyJavaFillsShouldStopAtTheMemoryLimit(String growth) {
     try (LuaFixture fixture = new LuaFixture(BYTES_MAX)) {
       Sandbox _ = fixture.installSandbox();

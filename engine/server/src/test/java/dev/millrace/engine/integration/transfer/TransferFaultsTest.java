@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.integration.Followers;
 import dev.millrace.engine.integration.Segments;
-import dev.millrace.engine.recovery.UnitScanner;
 import dev.millrace.engine.recovery.stream.UnitScanner;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.LiveServer;
