@@ -11,7 +11,9 @@ import java.util.concurrent.atomic.AtomicInteger;
  * thread.
  *
  * <p>Replicas that are current have threads of their own, which rank with those that serve clients.
- * Otherwise a master that is short of CPU time would accept more than it sends.
+ * Otherwise a master that is short of CPU time would accept more than it sends. Such a replica
+ * needs files when a burst or a large value has pushed it out of the backlog. All other transfers
+ * share the remaining threads evenly, at a low priority.
  *
  * <p>Thread-safe.
  */

@@ -20,6 +20,8 @@ import java.util.function.LongSupplier;
  * </pre>
  *
  * <p>Reaching an earlier target ends nothing: the master may have written a lot since that sample.
+ * A replica that resumes near the target stays current, so a connection reset in a write peak does
+ * not slow it down.
  *
  * <p>Owned by: executor thread.
  */

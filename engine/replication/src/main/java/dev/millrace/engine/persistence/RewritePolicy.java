@@ -4,11 +4,26 @@ import dev.millrace.engine.config.PersistenceSettings.PostponeRewrite;
 
 /**
  * Decides when an automatic AOF rewrite starts, when it waits, and how fast a snapshot runs. Pure
- * functions; docs/reference/retention.md explains them to operators.
+ * functions; docs/reference/retention.md tells operators what they can set, and decision 0065 has
+ * the reasons and examples.
  *
  * <p>The invariant is that <em>a base is complete before the room runs out</em>. The rules for it
  * use {@link RewriteFacts#spareBytes}. A rewrite starts while twice the AOF's growth is spare, and
  * is paced to end before half of what was spare is used.
+ *
+ * <p>A rewrite that is due waits during a {@code WritePeak}. The segments after the newest base are
+ * what a restart would have to <em>replay</em>. The wait ends at the first of these events:
+ *
+ * <ul>
+ *   <li>The peak ends.
+ *   <li>The replay reaches the automatic retention size.
+ *   <li>The replay reaches an eighth of {@code aof-retention-size}, if that is set.
+ *   <li>The replay reaches an eighth of what the peak would write during {@code
+ *       aof-retention-time}, if that is set.
+ *   <li>Space becomes {@linkplain #isShort short}.
+ *   <li>The room on the volume falls below three bases plus the replay. After a longer wait, the
+ *       free-space limit would delete the present base too early for point-in-time recovery.
+ * </ul>
  */
 final class RewritePolicy {
   /** Segments or a lag below this part of a base are not worth a rewrite or a pause. */

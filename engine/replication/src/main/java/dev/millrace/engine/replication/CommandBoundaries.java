@@ -24,6 +24,10 @@ import org.slf4j.LoggerFactory;
  * offsets. An offset inside a command therefore means that the replica has a different stream, even
  * if its replication ID matches (law L5).
  *
+ * <p>An offset that is only in the AOF is checked by reading its segment from the nearest known
+ * boundary. The server remembers one about every 4 MB that it writes and every 1 MB that it checks,
+ * until it restarts; at worst it reads from the segment's start.
+ *
  * <p>Checks that read the AOF take turns on one thread. Meanwhile their replicas get keepalives,
  * and the check of a connection that closes is dropped.
  *

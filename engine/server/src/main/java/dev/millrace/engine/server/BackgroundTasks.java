@@ -15,7 +15,7 @@ import java.util.List;
 
 /**
  * Every background task of the executor, with its share of the time while clients are busy. {@link
- * Slices} applies the shares, and docs/production.md shows them to operators.
+ * Slices} applies the shares, and docs/reference/production.md shows them to operators.
  */
 final class BackgroundTasks {
   private static final double HALF = 1.0 / 2;

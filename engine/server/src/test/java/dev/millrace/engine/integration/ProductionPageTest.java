@@ -114,13 +114,13 @@ class ProductionPageTest {
   /** Starts a server with the page's directives, but with the test's address and directory. */
   private LiveServer start(String... more) {
     List<String> arguments = new ArrayList<>();
-    for (String line : find("(?s)### A complete configuration.*?```\n(.*?)```").lines().toList()) {
+    for (String line : find("(?s)millrace.conf <<EOF\n(.*?)EOF").lines().toList()) {
       String name = line.substring(0, line.indexOf(' '));
       String value = line.substring(name.length() + 1);
       if (value.endsWith("gb")) {
         value = "" + Long.parseLong(value.replace("gb", "")) * GB / SCALE;
       }
-      if (!name.equals("bind") && !name.equals("dir")) {
+      if (!name.matches("bind|port|dir|http-.*")) {
         arguments.addAll(List.of("--" + name, value));
       }
     }

@@ -9,6 +9,10 @@ import dev.millrace.engine.persistence.CatchUpPressure;
  * stream waits in the master's AOF and not in this server's memory. A current replica does not wait
  * for its disk, because its readers and the master's {@code WAIT} would wait too.
  *
+ * <p>Nor does a replica of Redis or Valkey wait: that master would buffer the difference, and an
+ * overflow can cost a full sync. With voters, a follower that lags by less than 3 s may be in sync,
+ * and would take the pause for the loss of its leader.
+ *
  * <p>Owned by: executor thread.
  */
 public final class CatchUpPace implements StreamPace {
