@@ -125,6 +125,26 @@ class LuaHeapTest {
         .isEqualTo(state.usedBytes() - LuaMemory.STACK_MARGIN_BYTES);
   }
 
+  @Test
+  void javaShouldFreeNothingWhileTheCollectorIsStopped() {
+    fixture.run("collectgarbage('setstepmul', 1) collectgarbage()");
+    fixture.run("collectgarbage('stop') for i = 1, 1000 do local t = {'x' .. i} end");
+    markAll();
+    fixture.run("collectgarbage('stop')");
+    long before = state.usedBytes();
+    Sweeper sweeper = new Sweeper(LuaHeap.of(lua), lua);
+    for (int i = 0; i < 10; i++) {
+      sweeper.step();
+    }
+    assertThat(state.usedBytes()).isEqualTo(before);
+
+    fixture.run("collectgarbage('restart')");
+    for (int i = 0; i < 10; i++) {
+      sweeper.step();
+    }
+    assertThat(state.usedBytes()).isLessThan(before - 50_000);
+  }
+
   /** {@code put} stores a new table with a new string, in every phase of the collector. */
   @ParameterizedTest
   @ValueSource(ints = {20, 200, 2000})
