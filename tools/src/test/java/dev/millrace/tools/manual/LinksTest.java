@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 class LinksTest {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
   private static final Pattern LINK = Pattern.compile("]\\((?!\\w+:)([^)#]*)#?([^)]*)\\)");
+  private static final Pattern PICTURE = Pattern.compile("\\b(?:src|srcset)=\"([^\"]*)\"");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)");
 
   /** A path in a message or a comment, after the title of a section if it names one. */
@@ -33,6 +34,11 @@ class LinksTest {
         Path target = link.group(1).isEmpty() ? page : page.resolveSibling(link.group(1));
         if (!leadsTo(target, link.group(2))) {
           broken.add(ROOT.relativize(page) + " " + link.group());
+        }
+      }
+      for (MatchResult picture : PICTURE.matcher(prose).results().toList()) {
+        if (!Files.exists(page.resolveSibling(picture.group(1)))) {
+          broken.add(ROOT.relativize(page) + " " + picture.group());
         }
       }
     }
