@@ -81,6 +81,22 @@
 
   <profiles>
     <profile>
+      <!-- Test jars are not built when maven.test.skip is set. -->
+      <id>with-tests</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>dev.millrace</groupId>
+          <artifactId>millrace-replication</artifactId>
+          <type>test-jar</type>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
       <!-- PIT on the classes of lower modules that keep state between calls, against the tests of whole servers: see TESTING.md. -->
       <id>kept-state</id>
       <properties>
