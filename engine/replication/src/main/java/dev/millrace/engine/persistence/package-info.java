@@ -1,45 +1,16 @@
 /**
- * The AOF and the snapshots of a running server. The entry point is {@code Storage}.
+ * The AOF and the snapshots of a running server. The entry point is {@code Storage}, which builds the parts in the subpackages. This package also has their commands ({@code ServerPersistence}), save points, directives and INFO fields, and their end ({@code StorageShutdown}).
  *
- * <ul>
- *   <li>{@code StreamStore} owns the replication stream, its backlog and its journal. {@code
- *       DatasetPosition} holds the dataset's offset and history in that stream.
- *   <li>{@code Snapshots} scans the dataset incrementally, without fork, for AOF base snapshots
- *       ({@code Bases}), RDB files ({@code RdbSaves}) and digests. Before a base snapshot starts,
- *       the segment is rolled and the AOF is pinned against deletion (law L4).
- *   <li>{@code AofLifeCycle} owns the {@code LogState} of the AOF, and documents crash recovery for
- *       each step of an AOF replacement. All requests for a base or a new AOF go through {@code
- *       BaseRequests}; {@code AofCreator} does the I/O.
- * </ul>
+ * <p>Each subpackage uses only those before it:
  *
- * <p>{@code AofLifeCycle} refuses any transition that is not listed below, and answers whether a
- * write may be acknowledged, a base may begin, or a base may be sent. {@code BaseRequests} has the
- * one queue and the one retry timer; a replica's full sync or rollback calls {@code
- * AofLifeCycle.beginSwitch}. An AOF is either for restarts, or with {@code appendonly no} for
- * replicas only.
- *
- * <ul>
- *   <li>{@code OFF}: there is no AOF. Leaves for {@code RUNNING} at a start; {@code STARTING} for a
- *       first replica or {@code appendonly yes}; {@code SWITCHING}.
- *   <li>{@code AWAITS_BASE}: the journal writes, but a start would not read the AOF. Leaves for
- *       {@code RUNNING} with its first base; otherwise as {@code RUNNING}.
- *   <li>{@code RUNNING}: the journal writes, or waits for space or descriptors. Leaves for {@code
- *       FAILED} after an I/O error; {@code DETACHED} at the promotion of a dataset that the AOF
- *       does not hold, or at {@code CLUSTER RESET} with a change stream; {@code STARTING}; {@code
- *       SWITCHING}.
- *   <li>{@code FAILED}: an error has ended the journal or a renewal; writes are refused. Leaves for
- *       {@code RENEWING}; {@code STARTING} in memory if only replicas need it; {@code SWITCHING}.
- *   <li>{@code DETACHED}: the journal was stopped; writers wait if clients need the AOF. Leaves for
- *       {@code RENEWING}, {@code STARTING}, {@code SWITCHING}.
- *   <li>{@code STARTING}: {@code AofCreator} creates an AOF without a base. Leaves for the state
- *       that describes the result.
- *   <li>{@code RENEWING}: {@code AofCreator} replaces the AOF by a base from memory. Leaves for the
- *       state that describes the result.
- *   <li>{@code SWITCHING}: {@code DatasetSwitch} replaces the AOF and the dataset: a full sync or a
- *       rollback. Leaves for the state that describes the result.
- *   <li>{@code DELETING}: {@code AofCreator} deletes an AOF for replicas only, in any state that is
- *       not a change, because a full sync of this server needs the space. Leaves for {@code OFF}.
- * </ul>
+ * <ol>
+ * <li>{@code files}: directories, their locks, and small files.
+ * <li>{@code stream}: the replication stream, its backlog and its journal.
+ * <li>{@code rdb}: snapshots, and the dump.
+ * <li>{@code lifecycle}: the states of the AOF, and its bases.
+ * <li>{@code rewrite}: when a new base is due.
+ * <li>{@code pressure}: waiting for the disk.
+ * </ol>
  *
  * <p>A start checks the files by {@code aof/check}, as the tools do. {@code aof/core/StockBarrier}
  * makes Redis refuse a directory that it would load wrongly, and {@code LastBase} removes the cause

@@ -1,5 +1,5 @@
 /**
- * A replica's connection to its master: the handshake, the RDB payload, the replication stream and
+ * A replica's link to its master, over one connection after another: PSYNC, the RDB payload, the replication stream and
  * acknowledgements. This package only transports bytes and never accesses the dataset.
  */
 @NullMarked

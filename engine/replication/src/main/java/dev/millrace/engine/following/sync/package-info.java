@@ -1,5 +1,5 @@
 /**
- * Replaces a replica's dataset. A {@code FullSync} or a {@code Rollback} loads an {@code
+ * Replaces a replica's dataset. A {@code FullSync}, like a {@code rollback/Rollback}, loads an {@code
  * IncomingDataset} on the link's thread, and {@code DatasetSwitch} then puts it in place of the
  * {@code LiveDataset}.
  */
