@@ -8,9 +8,10 @@ import static com.tngtech.archunit.lang.conditions.ArchConditions.be;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.constructors;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
@@ -21,9 +22,12 @@ import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import java.io.File;
+import java.io.IOException;
 import java.nio.file.FileSystems;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.Paths;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -255,15 +259,70 @@ class EngineArchitectureTest {
   static final ArchRule packagesFormNoCycle =
       slices().matching("dev.millrace.engine.(*)..").should().beFreeOfCycles();
 
+  /** The packages of engine/replication, lowest layer first, as in ARCHITECTURE.md. */
+  private static final List<String> REPLICATION_PACKAGES =
+      List.of(
+          "recovery.stream",
+          "recovery",
+          "persistence.files",
+          "persistence.stream",
+          "persistence.rdb",
+          "persistence.lifecycle",
+          "persistence.rewrite",
+          "persistence.pressure",
+          "persistence",
+          "replication.absent",
+          "replication.attached",
+          "replication.resync",
+          "replication.role",
+          "replication.forecast",
+          "replication.command",
+          "replication",
+          "following.connection",
+          "following.link",
+          "following.state",
+          "following.age",
+          "following.stream",
+          "following.delay",
+          "following.queue",
+          "following.history",
+          "following.vetting",
+          "following.sync",
+          "following.rollback",
+          "following");
+
   @ArchTest
-  static final ArchRule packagesOfTheReplicaFormNoCycle =
-      slices()
-          .matching(E + "(**)")
-          .that(
-              DescribedPredicate.describe(
-                  "belong to the replica", slice -> slice.getNamePart(1).startsWith("following")))
+  static void eachPackageOfReplicationUsesOnlyLowerOnes(JavaClasses classes) {
+    String[] packages = REPLICATION_PACKAGES.stream().map(E::concat).toArray(String[]::new);
+    for (int i = 0; i + 1 < packages.length; i++) {
+      noClasses()
+          .that()
+          .resideInAPackage(packages[i])
           .should()
-          .beFreeOfCycles();
+          .dependOnClassesThat()
+          .resideInAnyPackage(Arrays.copyOfRange(packages, i + 1, packages.length))
+          .check(classes);
+    }
+  }
+
+  @ArchTest
+  static void eachPackageOfReplicationIsListedAndHasAtMostThirtyFiles(JavaClasses unused)
+      throws IOException {
+    for (String sources : List.of("main", "test")) {
+      Path root = Path.of("../replication/src", sources, "java", E.replace('.', '/'));
+      try (Stream<Path> files = Files.walk(root)) {
+        Map<String, Long> counts =
+            files
+                .filter(Files::isRegularFile)
+                .map(file -> root.relativize(file.getParent()).toString().replace('/', '.'))
+                .collect(groupingBy(name -> name, counting()));
+
+        assertThat(counts.keySet()).as(sources).isNotEmpty().isSubsetOf(REPLICATION_PACKAGES);
+        counts.forEach((name, count) ->
+            assertThat(count).as("the %s files of %s", sources, name).isLessThanOrEqualTo(30));
+      }
+    }
+  }
 
   @ArchTest
   static final ArchRule internalsOfTheReplicaAreNotUsedElsewhere =
@@ -272,16 +331,17 @@ class EngineArchitectureTest {
           .resideOutsideOfPackage(E + "following..")
           .should()
           .dependOnClassesThat()
-          .haveNameMatching(".*\\.following\\.(?!link)[a-z]+\\.(?!DelayAtStart|StreamDecoder).*");
+          .haveNameMatching(".*\\.following\\.(?!link|connection)[a-z]+\\."
+ + "(?!DelayAtStart|StreamDecoder|StreamTail).*");
 
   @ArchTest
   static final ArchRule masterLinkDoesNotDependOnTheDataset =
       noClasses()
           .that()
-          .resideInAPackage(E + "following.link")
+          .resideInAnyPackage(E + "following.link", E + "following.connection")
           .should()
           .dependOnClassesThat()
-          .haveNameMatching(E + "(following\\.(?!link\\.)|keyspace\\.).*");
+          .haveNameMatching(E + "(following\\.(?!link\\.|connection\\.)|keyspace\\.).*");
 
   private static final String IN_THE_SERVER =
       ".*/(network|commands|executor|replication|server)/target/.*";
