@@ -331,8 +331,9 @@ class EngineArchitectureTest {
           .resideOutsideOfPackage(E + "following..")
           .should()
           .dependOnClassesThat()
-          .haveNameMatching(".*\\.following\\.(?!link|connection)[a-z]+\\."
- + "(?!DelayAtStart|StreamDecoder|StreamTail).*");
+          .haveNameMatching(
+              ".*\\.following\\.(?!link|connection)[a-z]+\\."
+                  + "(?!DelayAtStart|StreamDecoder|StreamTail).*");
 
   @ArchTest
   static final ArchRule masterLinkDoesNotDependOnTheDataset =

@@ -1,7 +1,10 @@
 /**
  * The life cycle of the AOF, and its base snapshots.
  *
- * <p>{@code AofLifeCycle} owns the {@code LogState} of the AOF, and documents crash recovery for each step of an AOF replacement. All requests for a base or a new AOF go through {@code BaseRequests}; {@code AofCreator} does the I/O. Before {@code Bases} starts a snapshot, the segment is rolled and the AOF is pinned against deletion (law L4).
+ * <p>{@code AofLifeCycle} owns the {@code LogState} of the AOF, and documents crash recovery for
+ * each step of an AOF replacement. All requests for a base or a new AOF go through {@code
+ * BaseRequests}; {@code AofCreator} does the I/O. Before {@code Bases} starts a snapshot, the
+ * segment is rolled and the AOF is pinned against deletion (law L4).
  *
  * <p>{@code AofLifeCycle} refuses any transition that is not listed below, and answers whether a
  * write may be acknowledged, a base may begin, or a base may be sent. {@code BaseRequests} has the

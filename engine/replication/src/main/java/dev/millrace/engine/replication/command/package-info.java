@@ -1,5 +1,6 @@
 /**
- * The commands of replication. {@code ReplicationCommands} declares those that Redis has, such as PSYNC, REPLCONF, REPLICAOF and WAIT, and {@code MillraceCommand} the subcommands of MILLRACE.
+ * The commands of replication. {@code ReplicationCommands} declares those that Redis has, such as
+ * PSYNC, REPLCONF, REPLICAOF and WAIT, and {@code MillraceCommand} the subcommands of MILLRACE.
  */
 @NullMarked
 package dev.millrace.engine.replication.command;

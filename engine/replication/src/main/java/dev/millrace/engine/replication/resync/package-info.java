@@ -1,8 +1,9 @@
 /**
- * Attaches replicas. {@code ReplicaLinks} holds their links, {@code ReplicaClaims} retains the AOF for them, and {@code SegmentRequests} sends them older segments.
+ * Attaches replicas. {@code ReplicaLinks} holds their links, {@code ReplicaClaims} retains the AOF
+ * for them, and {@code SegmentRequests} sends them older segments.
  *
- * <p>{@code Resyncs} serves PSYNC in one of three ways. {@code ResyncPolicy} chooses the way,
- * and {@code ResyncAudit} records each decision with its rule and outcome.
+ * <p>{@code Resyncs} serves PSYNC in one of three ways. {@code ResyncPolicy} chooses the way, and
+ * {@code ResyncAudit} records each decision with its rule and outcome.
  *
  * <ol>
  *   <li>From memory: {@code ReplicaSender} writes backlog blocks as the socket accepts them.
