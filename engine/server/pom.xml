@@ -99,6 +99,11 @@
           <artifactId>millrace-network</artifactId>
           <type>test-jar</type>
         </dependency>
+        <dependency>
+          <groupId>dev.millrace</groupId>
+          <artifactId>millrace-replication</artifactId>
+          <type>test-jar</type>
+        </dependency>
       </dependencies>
     </profile>
     <profile>
