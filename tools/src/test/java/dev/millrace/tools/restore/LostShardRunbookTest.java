@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of "Rebuild a lost shard" in docs/cluster.md, with this test's addresses. */
+/** Runs "Rebuild a lost shard" in docs/reference/cluster.md, with this test's addresses. */
 @Tag("server")
 @Tag("long")
 @Timeout(300)
@@ -132,7 +132,7 @@ class LostShardRunbookTest {
   }
 
   private static List<String> runbook() throws IOException {
-    String page = Files.readString(Path.of("../docs/cluster.md"));
+    String page = Files.readString(Path.of("../docs/reference/cluster.md"));
     return page.substring(page.indexOf("### Rebuild a lost shard"))
         .split("```")[1]
         .strip()

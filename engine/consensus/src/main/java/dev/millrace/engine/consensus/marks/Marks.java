@@ -2,7 +2,8 @@ package dev.millrace.engine.consensus.marks;
 
 /**
  * Sends the leader's clock and commit offset ({@link Mark}) to the followers, and applies them
- * there.
+ * there. A mark is a PING with an argument in the replication stream, sent at least once a second.
+ * A follower also reads the leader's clock when it connects.
  *
  * <p>Owned by: executor thread.
  */

@@ -15,12 +15,13 @@ import java.util.function.Predicate;
  *
  * <p>The leader regularly sends a probe, which is a request for an ACK. The baseline is the time
  * until the minimum required number of in-sync replicas has replied. An ACK is <i>late</i> if it
- * takes more than 3 × baseline + 20 ms. A follower is <i>slow</i> if most of its recent ACKs were
- * late, for a {@link Cause} that the caller holds against it.
+ * takes more than 3 × baseline + 20 ms. A follower is <i>slow</i> if most of its ACKs of about the
+ * last 4 s were late, for a {@link Cause} that the caller holds against it. Its link counts as the
+ * cause if a round trip exceeds its best one by the same measure.
  *
  * <p>After its removal, a slow follower may look fast only because there are no writes. So to
  * rejoin, it must keep up over the last 16 probes, and wait out a backoff that doubles with each
- * removal.
+ * removal, from 5 s up to 5 minutes.
  */
 final class FollowerPace {
   private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
