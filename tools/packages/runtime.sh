@@ -1,6 +1,6 @@
 # Checks the Java runtime that the packages bundle. Sourced by build.
 
-# The first with the fix for CVE-2026-114938. SECURITY.md and docs/install.md state it too.
+# The first with the fix for CVE-2026-114938. SECURITY.md and docs/reference/install.md state it too.
 oldest_runtime=25.0.5.1
 
 # warn_of_old_runtime JDK

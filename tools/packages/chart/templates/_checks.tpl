@@ -63,7 +63,7 @@ A claim template is immutable, so the API server refuses a change even where tem
 {{- include "millrace.checkUnchanged" (list
   (lookup "apps/v1" "StatefulSet" $.Release.Namespace $name)
   (include "millrace.fixedForPods" .)
-  "a rolling update cannot do that. See \"Changes that an upgrade refuses\" in docs/kubernetes.md") -}}
+  "a rolling update cannot do that. See \"Changes that an upgrade refuses\" in docs/reference/kubernetes.md") -}}
 {{- end }}
 
 {{/* Takes (list existingObject fixedValues reason). */}}
@@ -105,7 +105,7 @@ A claim template is immutable, so the API server refuses a change even where tem
 {{- $before := lookup "v1" "Secret" $.Release.Namespace $used.name | dig "data" $used.key "" -}}
 {{- $after := lookup "v1" "Secret" $.Release.Namespace $auth.existingSecret | dig "data" $auth.passwordKey "" -}}
 {{- if and $before $after (ne $before $after) -}}
-{{- fail "auth.existingSecret and auth.passwordKey cannot change to another password: a rolling update cannot do that. See \"Passwords\" in docs/kubernetes.md" -}}
+{{- fail "auth.existingSecret and auth.passwordKey cannot change to another password: a rolling update cannot do that. See \"Change the password\" in docs/kubernetes.md" -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

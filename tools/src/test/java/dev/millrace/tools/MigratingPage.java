@@ -16,8 +16,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Runs the commands of docs/migrating.md with a test's addresses and files. A comment there is a
- * part of its command's output.
+ * Runs the commands of docs/migrating.md and docs/reference/migrating.md with a test's addresses
+ * and files. A comment there is a part of its command's output.
  *
  * @param directory holds the files that the page names
  * @param password that of all servers; empty if they have none
@@ -40,10 +40,11 @@ record MigratingPage(
 
   /** The blocks of commands between a heading and the next one. */
   static List<List<String>> blocks(String title) throws IOException {
-    String section =
+    String pages =
         Files.readString(Path.of("../docs/migrating.md"))
-            .split("\n###? " + Pattern.quote(title) + "\n", -1)[1]
-            .split("\n##", -1)[0];
+            + Files.readString(Path.of("../docs/reference/migrating.md"));
+    String section = pages.split("\n###? " + Pattern.quote(title) + "\n", -1)[1];
+    section = section.split("\n##", -1)[0];
     assertThat(section).contains("```sh");
     return BLOCK.matcher(section).results().map(block -> block.group(1).lines().toList()).toList();
   }

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of docs/migrating.md against Redis 8.8 and 6.2. */
+/** Runs the commands of docs/migrating.md and its reference page against Redis 8.8 and 6.2. */
 @Tag("server")
 @Timeout(600)
 class MigratingPageTest {
@@ -165,7 +165,8 @@ class MigratingPageTest {
         new AcknowledgedWrites(
             PASSWORD, () -> call(redis, "ROLE").startsWith("[master") ? redis : port)) {
       List<List<String>> steps = MigratingPage.blocks("By replication");
-      page.run(steps.getFirst(), WRITES);
+      page.run(steps.get(0), WRITES);
+      page.run(steps.get(1), WRITES);
       // After the full sync, so that the AOF gets these as commands.
       call(redis, "SETEX", "session", 3600, "x");
       call(redis, "SET", "lock", "x", "NX", "PX", 3_600_000);

@@ -1,6 +1,9 @@
 package dev.millrace.tools.check;
 
-/** The sections of docs/migrating.md that a report can name. */
+/**
+ * The procedures that a report can name. The table in docs/migrating.md lists each by this heading,
+ * and links to its section there or in docs/reference/migrating.md.
+ */
 enum Steps {
   REPLICATION("By replication"),
   SENTINEL("Under Sentinel"),

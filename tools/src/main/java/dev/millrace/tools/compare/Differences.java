@@ -4,7 +4,8 @@ import java.time.Instant;
 import java.util.Objects;
 
 /**
- * Judges two readings of a key. It knows the differences that docs/migrating.md lists as expected.
+ * Judges two readings of a key. It knows the differences that docs/reference/migrating.md lists as
+ * expected.
  *
  * @param hasStock whether one of the servers is not Millrace
  * @param hasEstimatedTimes whether a server has had to estimate the times of samples

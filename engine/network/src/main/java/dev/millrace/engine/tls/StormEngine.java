@@ -12,8 +12,9 @@ import org.slf4j.LoggerFactory;
  * handshake needs less than half the CPU time.
  *
  * <p>BoringSSL rejects some key types in client certificates, which is why mutual TLS defaults to
- * Java's engine. To avoid locking clients out, this class first observes several verified clients.
- * It switches only if BoringSSL supports every key type seen.
+ * Java's engine. To avoid locking clients out, this class first observes {@value #CLIENTS_MIN}
+ * verified clients, counted since the certificates were last loaded. It switches only if BoringSSL
+ * supports every key type seen.
  *
  * <p>Threads: any.
  */
