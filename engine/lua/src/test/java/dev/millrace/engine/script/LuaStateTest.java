@@ -86,7 +86,8 @@ class LuaStateTest {
     assertThat(state.usedBytes() - before).isGreaterThan(100L * LuaMemory.STACK_MARGIN_BYTES);
     // Grow the coroutine stacks so that Lua reallocates them. Then free them, and check that
     // their memory is released.
-    fixture.run("for i = 1, 100 do kept[i] = coroutine.create(function(...) return select('#', ...) end)"
+    fixture.run(
+        "for i = 1, 100 do kept[i] = coroutine.create(function(...) return select('#', ...) end)"
             + " coroutine.resume(kept[i], unpack({}, 1, 500)) end");
     fixture.run("kept = nil collectgarbage() collectgarbage()");
     assertThat(state.usedBytes()).isLessThan(before + 50_000);
