@@ -99,6 +99,11 @@
           <artifactId>millrace-network</artifactId>
           <type>test-jar</type>
         </dependency>
+        <dependency>
+          <groupId>dev.millrace</groupId>
+          <artifactId>millrace-executor</artifactId>
+          <type>test-jar</type>
+        </dependency>
       </dependencies>
     </profile>
     <profile>

@@ -15,6 +15,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
@@ -33,9 +34,17 @@ import java.util.stream.Stream;
 @ArchTag("slow")
 @AnalyzeClasses(
     packages = "dev.millrace.engine",
-    importOptions = {ImportOption.DoNotIncludeTests.class, WithoutTestJars.class})
+    importOptions = {ImportOption.DoNotIncludeTests.class, EngineArchitectureTest.NoTestJars.class})
 class EngineArchitectureTest {
   private static final String E = "dev.millrace.engine.";
+
+  /** ArchUnit recognizes tests by their directory, and lower modules' fixtures come as jars. */
+  static final class NoTestJars implements ImportOption {
+    @Override
+    public boolean includes(Location location) {
+      return !location.contains("-tests.jar");
+    }
+  }
 
   /**
    * The packages of the server's subsystems, lowest layer first, as in ARCHITECTURE.md. No other
