@@ -35,6 +35,7 @@ class DocumentedTestsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"CONTRIBUTING.md", "TESTING.md"})
+  @Tag("slow")
   void shouldFindEveryTestMentionedInTheDocs(String page) throws Exception {
     StringBuilder text = new StringBuilder(read(page));
     for (String linked : all(PACKAGE_INFO, 0, read(page))) {
