@@ -104,6 +104,11 @@
           <artifactId>millrace-replication</artifactId>
           <type>test-jar</type>
         </dependency>
+        <dependency>
+          <groupId>dev.millrace</groupId>
+          <artifactId>millrace-executor</artifactId>
+          <type>test-jar</type>
+        </dependency>
       </dependencies>
     </profile>
     <profile>
