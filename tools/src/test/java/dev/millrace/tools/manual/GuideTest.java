@@ -18,7 +18,17 @@ class GuideTest {
   @TempDir Path root;
 
   @ParameterizedTest
-  @ValueSource(strings = {"quick-start", "production", "replicas", "sentinel", "cluster", "voters", "backup", "restore"})
+  @ValueSource(
+      strings = {
+        "quick-start",
+        "production",
+        "replicas",
+        "sentinel",
+        "cluster",
+        "voters",
+        "backup",
+        "restore"
+      })
   void everyCommandSucceedsAndPrintsWhatThePageSays(String page) throws Exception {
     try (GuideShell shell = new GuideShell(root)) {
       List<String> statements =
