@@ -17,6 +17,7 @@ import org.slf4j.LoggerFactory;
  */
 public record PromotedMark(Config config) {
   private static final Logger LOG = LoggerFactory.getLogger(PromotedMark.class);
+  private static final String MONITORED = " monitored";
 
   Path path() {
     Path log = config.persistence.logDirectory();
@@ -24,19 +25,29 @@ public record PromotedMark(Config config) {
   }
 
   /** The file's line. Servers without an AOF may share a directory, so it names its owner. */
-  String owner() {
-    return "port " + config.network.port.value() + " tls-port " + config.tls.port.value();
+  String line(boolean isMonitored) {
+    String owner = "port " + config.network.port.value() + " tls-port " + config.tls.port.value();
+    return isMonitored ? owner + MONITORED : owner;
   }
 
   boolean exists() {
     try {
       return Files.exists(path())
           && (config.persistence.appendonly.value()
-              || Files.readString(path()).strip().equals(owner()));
+              || Files.readString(path()).strip().replace(MONITORED, "").equals(line(false)));
     } catch (IOException e) {
       LOG.warn(
           "Cannot read {}, so this server counts as promoted by hand: {}", path(), e.toString());
       return true;
+    }
+  }
+
+  /** Whether a Sentinel has monitored the server as its master since the promotion. */
+  boolean isMonitored() {
+    try {
+      return Files.readString(path()).contains(MONITORED);
+    } catch (IOException _) {
+      return false;
     }
   }
 

@@ -62,6 +62,10 @@ public final class PromotedStandby implements AutoCloseable {
   private final Cooldown sinceDissent = new Cooldown(DISSENT_MILLIS);
   private final Cooldown sinceRefusal = new Cooldown(TWO_MASTERS_MILLIS);
   private Protection protection = Protection.OFF;
+
+  /** Sentinels may demote it again. The mark stays, because an old replicaof may still be set. */
+  private boolean isMonitored;
+
   private String otherMaster = "";
   private long refusals;
 
@@ -83,6 +87,7 @@ public final class PromotedStandby implements AutoCloseable {
   /** Reads the mark, on the thread that starts the server. */
   void restore() {
     protection = mark.exists() ? Protection.LOADING : Protection.OFF;
+    isMonitored = protection == Protection.LOADING && mark.isMonitored();
   }
 
   /** Called once the dataset is loaded. */
@@ -93,12 +98,21 @@ public final class PromotedStandby implements AutoCloseable {
       release("it has started as a replica");
     } else if (protection == Protection.LOADING) {
       protection = Protection.MARKED;
-      LOG.info("This server was promoted by hand, so no Sentinel can demote it");
+      if (!isMonitored) {
+        LOG.info("This server was promoted by hand, so no Sentinel can demote it");
+      }
     }
   }
 
   private boolean isProtected() {
-    return protection != Protection.OFF;
+    return protection != Protection.OFF && !isMonitored;
+  }
+
+  private void setMonitored(boolean value) {
+    isMonitored = value;
+    if (protection == Protection.MARKED) {
+      file.set(mark.line(value));
+    }
   }
 
   /**
@@ -134,7 +148,8 @@ public final class PromotedStandby implements AutoCloseable {
     if (config.replication.replicaPriority.value() != 0) {
       release("REPLICAOF NO ONE has run with a replica-priority other than 0");
     } else if (!isProtected()) {
-      protection = Protection.IN_MEMORY;
+      setMonitored(false);
+      protection = protection == Protection.OFF ? Protection.IN_MEMORY : protection;
       save();
       LOG.warn(
           "This server has replica-priority 0 and was promoted by hand, so no Sentinel can demote"
@@ -143,9 +158,9 @@ public final class PromotedStandby implements AutoCloseable {
     }
   }
 
-  /** Ends the protection, if there is one. */
+  /** Ends the protection, if there is one, and deletes the mark. */
   void release(String why) {
-    if (isProtected()) {
+    if (protection != Protection.OFF) {
       if (protection != Protection.IN_MEMORY) {
         file.set(null);
       }
@@ -159,7 +174,7 @@ public final class PromotedStandby implements AutoCloseable {
   void save() {
     if (protection == Protection.IN_MEMORY && !DiskUse.isMemoryOnly(config.persistence)) {
       protection = Protection.MARKED;
-      file.set(mark.owner());
+      file.set(mark.line(isMonitored));
     }
     file.writeIfDue();
   }
@@ -178,7 +193,9 @@ public final class PromotedStandby implements AutoCloseable {
     if (!SentinelRequests.isOwn(master, from, config.replication)) {
       sinceDissent.start(clockMillis.getAsLong());
     } else if (sinceDissent.isOver(clockMillis.getAsLong())) {
-      release("a Sentinel monitors it as the master");
+      setMonitored(true);
+      sinceRefusal.cancel();
+      LOG.warn("A Sentinel monitors this server as the master, so Sentinels may demote it again");
     }
   }
 

@@ -236,6 +236,45 @@ class PromotedStandbyTest {
     standby.awaitEqual(master);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"appendonly yes", "appendonly no"})
+  @Simulated
+  void l5_underSentinelsTheOldReplicaofIsRefusedUntilOneHasDemotedTheServer(String aof) {
+    SimulatedServer master = SimulatedServer.start();
+    SimulatedServer standby = standby(aof, "save 3600 1");
+    standby.follow(master);
+    standby.client().text("REPLICAOF", "NO", "ONE");
+    sleepMillis(6000);
+    hello(standby, standby.address(), 6379);
+    standby.client().text("SET", "new", "write");
+
+    for (int restarts = 0; restarts < 2; restarts++) {
+      standby.stop();
+      assertThat(standby.refusedRestart(master.replicaOf())).contains("was promoted by hand");
+      standby.restart();
+      assertThat(standby.client().text("GET", "new")).isEqualTo("write");
+    }
+
+    assertObeys(standby);
+    sleepMillis(1000);
+    standby.kill();
+    standby.restart(master.replicaOf());
+    standby.awaitEqual(master);
+  }
+
+  @Test
+  @Simulated
+  void replicaofNoOneProtectsAMonitoredServerAgain() {
+    SimulatedServer standby = promoted();
+    sleepMillis(6000);
+    hello(standby, standby.address(), 6379);
+    assertThat(standby.client().text("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
+
+    standby.kill();
+    standby.restart();
+    assertRefuses(standby);
+  }
+
   @Test
   @Simulated
   void aStartAsAReplicaEndsItIfTheDataIsGone() throws Exception {
