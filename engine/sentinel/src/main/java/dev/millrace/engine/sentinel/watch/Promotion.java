@@ -106,6 +106,7 @@ final class Promotion {
   void await(Master master, Failover failover) {
     Replica replica = failover.chosen();
     if (replica.role == Role.MASTER
+        && !replica.isUnrelatedReplica()
         && clock.since(replica.reportedAt) < clock.period(Period.INFO)) {
       // That report came in TILT mode. The next one completes the promotion.
       return;

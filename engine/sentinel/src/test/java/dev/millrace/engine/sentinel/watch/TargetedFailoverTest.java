@@ -194,6 +194,20 @@ class TargetedFailoverTest {
   }
 
   @Test
+  void anUnrelatedMasterAtTheTargetsAddressDoesNotKeepTheFailoverOpen() {
+    beginHandover();
+    target.stop();
+    target.promote();
+    target.runId = "e".repeat(40);
+    target.replicationId = "f".repeat(40);
+    target.extraInfo = "millrace_version:1\r\n# Keyspace\r\ndb0:keys=100,expires=0\r\n";
+    target.isUp = true;
+
+    assertFails(21_000, "did not become the master in time");
+    assertThat(master.received).contains("FAILOVER ABORT");
+  }
+
+  @Test
   void aHandoverThatTakesTooLongIsCancelled() {
     beginHandover();
     assertFails(21_000, "did not become the master in time");
