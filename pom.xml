@@ -6,7 +6,7 @@
 
   <groupId>dev.millrace</groupId>
   <artifactId>millrace</artifactId>
-  <version>0.10.0</version>
+  <version>0.11.0</version>
   <packaging>pom</packaging>
   <name>Millrace</name>
   <description>A Redis-protocol storage engine whose replication stream lives on disk, addressed by offset</description>

@@ -7,7 +7,7 @@
   <parent>
     <groupId>dev.millrace</groupId>
     <artifactId>millrace-engine-modules</artifactId>
-    <version>0.10.0</version>
+    <version>0.11.0</version>
   </parent>
 
   <artifactId>millrace-offheap</artifactId>

@@ -12,7 +12,7 @@ public final class Release {
    * Millrace's version. {@code VersionTest} checks that the build and the manual use the same
    * version.
    */
-  public static final String MILLRACE = "0.10.0";
+  public static final String MILLRACE = "0.11.0";
 
   public static final String PRODUCT = "Millrace " + MILLRACE;
 
