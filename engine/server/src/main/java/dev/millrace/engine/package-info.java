@@ -22,6 +22,7 @@
  *   <li>{@code warm-up}, {@code warm-up-load}: warm up the JIT compiler once, by running temporary
  *       servers with their own threads.
  *   <li>{@code lua-start}: creates the Lua state at the first script, or after two seconds.
+ *   <li>{@code lua-close}: frees a Lua state that has been replaced.
  *   <li>{@code prepared-pages}: maps memory before the allocator needs it (decision 0012).
  *   <li>{@code accept-*}: accepts the clients of one listening socket.
  *   <li>{@code tls-handshake}: computes TLS handshakes, one step at a time.
@@ -34,8 +35,9 @@
  *   <li>{@code migrate-watchdog}: closes idle or stalled MIGRATE connections.
  *   <li>{@code http-*}, {@code changes}: serve the HTTP port and the change stream, each in its
  *       plugin.
+ *   <li>{@code changes-snapshot}: converts a base for a snapshot of the change stream.
  *   <li>{@code to-voters}, {@code to-voter}, {@code to-node}, {@code voter-health-*}, {@code
- *       consensus-*}: belong to the consensus plugin.
+ *       consensus-*}, {@code check-voter}: belong to the consensus plugin.
  * </ul>
  *
  * <p>Replicas that are current have one {@code transfer-*} thread per core, but at least 4 and at
