@@ -97,7 +97,6 @@ final class ConflictSearch implements StreamChanges.Visitor {
   @Override
   public void visitImport(Change change) throws IOException {
     if (change.offset() >= range.from()) {
-      job.hasImports = true;
       written.clear();
       change.forEachKey(collect);
       written.forEach(key -> key.mayHaveMigrated = true);

@@ -27,9 +27,6 @@ final class Job {
   /** The operator's word that several commands on one key are all the job's. */
   final boolean repeatsKeys;
 
-  /** Whether keys have come from another shard since the job began. */
-  boolean hasImports;
-
   private final CommandChoice.Matcher matcher;
 
   Job(

@@ -1,6 +1,5 @@
 package dev.millrace.tools.undo;
 
-import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.offline.PayloadComparison;
 import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.restore.TargetServers;
@@ -22,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class LiveKeys implements Undo.Target {
   private static final int BATCH_KEYS = 256;
-  private static final int NODE_FIELDS_BEFORE_SLOTS = 8;
   private static final long BATCH_VALUE_BYTES = 4 << 20;
 
   /** The reads fit the sockets' buffers, so sending ends even if the server waits for us. */
@@ -48,18 +46,6 @@ final class LiveKeys implements Undo.Target {
 
   boolean isCluster() {
     return isCluster;
-  }
-
-  /** Whether the cluster shows that all of its keys are on one master. */
-  boolean hasOneShard() throws IOException {
-    return servers.connection(node).request("CLUSTER", "NODES") instanceof Reply.Text(String nodes)
-        // A slot that is migrating may have keys on a master without slots.
-        && !nodes.contains("->-")
-        && nodes.lines().filter(LiveKeys::listsSlots).count() == 1;
-  }
-
-  private static boolean listsSlots(String line) {
-    return line.strip().split(" ", -1).length > NODE_FIELDS_BEFORE_SLOTS;
   }
 
   @Override

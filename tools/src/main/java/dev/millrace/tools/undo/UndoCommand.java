@@ -108,30 +108,20 @@ public final class UndoCommand implements Callable<Integer> {
           new Downloads(Downloads.Mode.ALL, locations.workDirectory(), this::print);
       try (Location location = locations.open(choice.where(), downloads);
           CommandChoice.Matcher matcher = choice.new Matcher()) {
-        LiveKeys cluster =
-            target instanceof LiveKeys live && live.isCluster() && location.shards().isEmpty()
-                ? live
-                : null;
+        boolean lacksShards =
+            target instanceof LiveKeys live && live.isCluster() && location.shards().isEmpty();
         List<StreamRange> periods = periodsIn(location);
-        boolean hasOtherShards = cluster != null && !cluster.hasOneShard();
-        refuseOneShardIf(hasOtherShards, location);
+        if (lacksShards && !withoutOtherShards) {
+          throw new IOException(
+              "nothing was changed: --into is a cluster, but %s has only one shard, so the job would stay on any other. Give the backup of the whole cluster. Or add --without-other-shards, and run undo on each master's directory"
+                  .formatted(location.address()));
+        }
         Job job = new Job(choice, matcher, periods, repeatsKeys);
         job.read(values, this::note);
-        // The cluster may have shrunk to one shard since the job.
-        boolean lacksShards = hasOtherShards || (cluster != null && job.hasImports);
-        refuseOneShardIf(lacksShards, location);
         job.keys.all().forEach(key -> key.mayHaveMigrated |= lacksShards);
         String onlyShard = lacksShards ? location.address() : null;
         return settle(new UndoReport(out, job, job.keys.all(), onlyShard), undo, target, servers);
       }
-    }
-  }
-
-  private void refuseOneShardIf(boolean lacksShards, Location location) throws IOException {
-    if (lacksShards && !withoutOtherShards) {
-      throw new IOException(
-          "nothing was changed: --into is a cluster, but %s has only one shard, so the job would stay on any other. Give the backup of the whole cluster. Or add --without-other-shards, and run undo on each master's directory"
-              .formatted(location.address()));
     }
   }
 

@@ -123,53 +123,6 @@ class UndoClusterTest {
   }
 
   @Test
-  void theDirectoryOfAClustersOnlyShardShouldBeEnough() {
-    giveAllSlotsToFirst();
-    first.job("SET {b}k bad; SET {a}k bad");
-
-    assertThat(outputOf(first.apply("*"), 0))
-        .contains("keys deleted: 2")
-        .doesNotContain("left out");
-  }
-
-  @Test
-  void theOnlyShardShouldBeRefusedWhileASlotMovesToAnEmptyMaster() {
-    giveAllSlotsToFirst();
-    beginMove();
-    first.job("SET {a}k bad");
-
-    assertThat(outputOf(first.apply("*"), 1)).contains("nothing was changed", ONE_SHARD);
-  }
-
-  @Test
-  void theOnlyShardShouldBeRefusedIfItHasImportedKeysSinceTheJob() {
-    first.job("SET {b}k bad");
-    second.send("SET {a}k bad");
-    String slot = "CLUSTER SETSLOT " + first.text("CLUSTER KEYSLOT a");
-    first.send(slot + " IMPORTING " + second.text("CLUSTER MYID"));
-    second.send(slot + " MIGRATING " + first.text("CLUSTER MYID"));
-    second.send("MIGRATE 127.0.0.1 " + first.server.port() + " {a}k 0 5000");
-    first.send(slot + " STABLE");
-    giveAllSlotsToFirst();
-
-    assertThat(outputOf(first.apply("*"), 1)).contains("nothing was changed", ONE_SHARD);
-    assertThat(first.text("MGET {b}k")).isEqualTo("[bad]");
-  }
-
-  private void giveAllSlotsToFirst() {
-    second.send("CLUSTER FLUSHSLOTS");
-    // A higher epoch overrides any claim of the second node that is still on its way.
-    first.send("CLUSTER BUMPEPOCH");
-    Waits.until(
-        "it has all slots",
-        () -> {
-          first.text("CLUSTER DELSLOTSRANGE 4096 16383");
-          first.text("CLUSTER ADDSLOTSRANGE 4096 16383");
-          assertThat(first.text("CLUSTER INFO")).contains("state:ok", "cluster_size:1");
-        });
-  }
-
-  @Test
   void aJobOnAllShardsShouldBeUndoneFromTheBackupAlthoughASlotHasMoved() {
     first.send("MSET {b}clean old {b}same old {b}both old {b}bystander old");
     second.send("MSET {a}flushed old");

@@ -31,7 +31,7 @@ public final class StreamChanges implements SegmentDecoder, AutoCloseable {
     /** The command is valid only during the call. */
     void visit(Change change) throws IOException;
 
-    /** Receives the label of an import, and each RESTORE-ASKING by which MIGRATE brings a key. */
+    /** Receives a RESTORE-ASKING, by which MIGRATE brings a key from another shard. */
     default void visitImport(Change change) throws IOException {}
 
     /** Called after the last command of each unit. */
@@ -219,9 +219,6 @@ public final class StreamChanges implements SegmentDecoder, AutoCloseable {
       case "ping" -> {
         if (place == Place.IN_TRANSACTION && MigrationLabel.of(request) != null) {
           place = Place.IN_MIGRATION;
-          if (MigrationLabel.of(request) == MigrationLabel.IN) {
-            visitor.visitImport(change);
-          }
         }
       }
       case "restore-asking" -> visitor.visitImport(change);
