@@ -16,8 +16,9 @@ final class TableGrowth {
 
   /** As {@link LuaApi#rawSet}. */
   static void set(LuaState state, long lua, int index) {
-    if (cannotGrow(state, LuaLayout.object(lua, index)) && !hasKey(lua, index)) {
-      throw LuaError.NO_MEMORY;
+    if (mayExceedLimit(state, LuaLayout.object(lua, index))) {
+      LuaApi.pushValue(lua, -2);
+      requireRoomForKey(state, lua, index < 0 ? index - 1 : index);
     }
     LuaApi.rawSet(lua, index);
   }
@@ -25,18 +26,38 @@ final class TableGrowth {
   /** As {@link LuaApi#rawSetAt}. */
   static void setAt(LuaState state, long lua, int index, int position) {
     long table = LuaLayout.object(lua, index);
-    if (!isInArray(table, position) && cannotGrow(state, table)) {
-      throw LuaError.NO_MEMORY;
+    if (!isInArray(table, position) && mayExceedLimit(state, table)) {
+      LuaApi.pushNumber(lua, position);
+      requireRoomForKey(state, lua, index < 0 ? index - 1 : index);
     }
     LuaApi.rawSetAt(lua, index, position);
   }
 
-  /** Whether a new key outside the array part would make the table grow beyond the limit. */
-  private static boolean cannotGrow(LuaState state, long table) {
-    // The array part grows in place, while the old hash part stays until the new one is filled.
-    long arrayBytes = (long) LuaLayout.arraySize(table) * VALUE_BYTES;
-    long hashBytes = (long) NODE_BYTES << Native.getByte(table + TABLE_HASH_SHIFT);
-    return !state.hasRoom(arrayBytes + 2 * hashBytes) && !hasFreeNode(table);
+  private static boolean mayExceedLimit(LuaState state, long table) {
+    return !state.hasRoom(arrayGrowth(table) + hashGrowth(table)) && !hasFreeNode(table);
+  }
+
+  /** Pops a key, and raises the error if the table must grow beyond the limit to take it. */
+  private static void requireRoomForKey(LuaState state, long lua, int index) {
+    long table = LuaLayout.object(lua, index);
+    boolean isNumber = LuaApi.type(lua, -1) == LuaApi.TYPE_NUMBER;
+    boolean hasPlace = isNumber && isInArray(table, LuaLayout.number(lua, -1));
+    LuaApi.rawGet(lua, index);
+    hasPlace |= LuaApi.type(lua, -1) != LuaApi.TYPE_NIL;
+    LuaApi.setTop(lua, -2);
+    if (!hasPlace) {
+      state.requireRoom(hashGrowth(table) + (isNumber ? arrayGrowth(table) : 0));
+    }
+  }
+
+  /** The array part doubles in place. */
+  private static long arrayGrowth(long table) {
+    return (long) LuaLayout.arraySize(table) * VALUE_BYTES;
+  }
+
+  /** The old hash part stays until the new one is filled. */
+  private static long hashGrowth(long table) {
+    return 2L * NODE_BYTES << Native.getByte(table + TABLE_HASH_SHIFT);
   }
 
   private static boolean hasFreeNode(long table) {
@@ -47,19 +68,6 @@ final class TableGrowth {
       }
     }
     return false;
-  }
-
-  /** Whether the table has a place for the key that is second on the stack. */
-  private static boolean hasKey(long lua, int index) {
-    if (LuaApi.type(lua, -2) == LuaApi.TYPE_NUMBER
-        && isInArray(LuaLayout.object(lua, index), LuaLayout.number(lua, -2))) {
-      return true;
-    }
-    LuaApi.pushValue(lua, -2);
-    LuaApi.rawGet(lua, index < 0 ? index - 1 : index);
-    boolean found = LuaApi.type(lua, -1) != LuaApi.TYPE_NIL;
-    LuaApi.setTop(lua, -2);
-    return found;
   }
 
   private static boolean isInArray(long table, double position) {

@@ -2,6 +2,7 @@ package dev.millrace.engine.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -20,6 +21,18 @@ class SandboxTest {
 
       double bytes = Double.parseDouble(fixture.run(fill.formatted(growth)));
       assertThat(bytes).isBetween(BYTES_MAX / 4.0, (double) BYTES_MAX);
+    }
+  }
+
+  @Test
+  void anArrayThatCannotGrowShouldStillTakeAField() {
+    try (LuaFixture fixture = new LuaFixture(BYTES_MAX)) {
+      Sandbox _ = fixture.installSandbox();
+      String script =
+          "local t = {} pcall(function() for i = 1, 3000000 do table.insert(t, i) end end)"
+              + " rawset(t, 'field', 'new') return t.field";
+
+      assertThat(fixture.run(script)).isEqualTo("new");
     }
   }
 
