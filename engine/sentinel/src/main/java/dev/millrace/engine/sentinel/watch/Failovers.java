@@ -103,7 +103,9 @@ final class Failovers {
       reconfiguration.reported(replica);
     } else if (failover != null
         && failover.promoted == replica
-        && failover.state == State.WAIT_PROMOTION) {
+        && failover.state == State.WAIT_PROMOTION
+        // The other replicas would discard their data to follow it.
+        && !replica.mayHaveLostData()) {
       promotion.done(master, failover);
       stateFile.save(stateFile.changed(), failure -> promotion.demoteOldMaster(master, failover));
       if (self.crashes.contains(Self.Crash.AFTER_PROMOTION)) {

@@ -107,6 +107,7 @@ final class Promotion {
     Replica replica = failover.chosen();
     if (replica.role == Role.MASTER
         && !replica.isUnrelatedReplica()
+        && !replica.mayHaveLostData()
         && clock.since(replica.reportedAt) < clock.period(Period.INFO)) {
       // That report came in TILT mode. The next one completes the promotion.
       return;

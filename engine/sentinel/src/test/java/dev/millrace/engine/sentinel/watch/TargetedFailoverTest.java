@@ -208,6 +208,21 @@ class TargetedFailoverTest {
   }
 
   @Test
+  void l5_aTargetThatRestartsEmptyDuringItsPromotionDoesNotBecomeTheMaster() {
+    target.extraInfo = "# Keyspace\r\ndb0:keys=100,expires=0\r\n";
+    beginHandover();
+    target.stop();
+    target.promote();
+    target.runId = "e".repeat(40);
+    target.replicationId = "f".repeat(40);
+    target.extraInfo = "# Keyspace\r\n";
+    target.isUp = true;
+
+    assertFails(21_000, "did not become the master in time");
+    assertThat(world.call("get-master-addr-by-name", "m").toString()).contains("10.0.0.1");
+  }
+
+  @Test
   void aHandoverThatTakesTooLongIsCancelled() {
     beginHandover();
     assertFails(21_000, "did not become the master in time");
