@@ -1,5 +1,6 @@
 package dev.millrace.engine.testing;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,12 +30,18 @@ public final class RealRedis extends ProcessPeer {
 
   /** Starts a server in a new temporary directory, which {@link #close} deletes. */
   public static RealRedis start(String... arguments) {
-    return launch(Program.require("redis-server"), null, arguments);
+    return launch(program(), null, arguments);
   }
 
   /** Starts a server in this directory, which is not deleted on close. */
   public static RealRedis startIn(Path directory, String... arguments) {
-    return launch(Program.require("redis-server"), directory, arguments);
+    return launch(program(), directory, arguments);
+  }
+
+  /** {@code config/test-programs} installs a Redis 7.0 if the system has another release. */
+  private static Path program() {
+    Path installed = Path.of(System.getenv("HOME"), ".cache/millrace/redis-7.0.12/bin/redis-server");
+    return Files.isExecutable(installed) ? installed : Program.require("redis-server");
   }
 
   static RealRedis launch(Path program, @Nullable Path directory, String... arguments) {
