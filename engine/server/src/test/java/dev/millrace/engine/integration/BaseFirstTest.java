@@ -465,6 +465,28 @@ class BaseFirstTest {
   }
 
   @Simulated
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aStartWhoseDiskFillsBeforeTheSwapRepliesAndCanBeStopped(boolean isStopped) {
+    BaseFirstOutage outage = outageOfStoppedReplica();
+    SimulatedServer replica = outage.replica;
+    replica.launch(outage.master.replicaOf(), "key-load-delay 20000");
+    eventually(() -> replica.log().contains("comes first, and"));
+    replica.disk.fillUpTo(0);
+    eventually(() -> replica.log().contains("DISK_FULL"));
+
+    assertThat(replica.tryWrite("GET", "old")).startsWith("-LOADING");
+    if (isStopped) {
+      replica.stop();
+    }
+    replica.disk.freeForeignSpace();
+    if (isStopped) {
+      replica.restart(outage.master.replicaOf(), "key-load-delay 1000");
+    }
+    outage.assertCatchesUpHavingSkipped(outage.baseAt - outage.leftAt);
+  }
+
+  @Simulated
   @Test
   void l5_anyOtherAnswerDuringTheStartWaitsForTheOwnDataset() {
     BaseFirstOutage outage = outageOfStoppedReplica();

@@ -113,7 +113,7 @@ public final class EarlyBase implements RacingLoad {
           base.master().adoptedBy(baseFirst.history(), storage.store().stream().offset());
       load(base, load, history, progress);
       int database = RdbAux.selectedDatabase(load.loader.aux());
-      continueAof(base, history, database);
+      continueAof(base, history, database, progress);
       datasets.exchange(load.dataset, load.libraries);
       dataset.loaded(load.loader.keysLoaded(), 0);
       baseFirst.loaded(base.offset());
@@ -153,7 +153,8 @@ public final class EarlyBase implements RacingLoad {
   /**
    * Takes the steps of a {@link DatasetSwitch} in one go, because nothing else uses the AOF yet.
    */
-  private void continueAof(EarlyDownload.Arrived base, ReplicationHistory history, int database)
+  private void continueAof(
+      EarlyDownload.Arrived base, ReplicationHistory history, int database, LoadProgress progress)
       throws IOException, InterruptedException {
     SegmentedLog log = storage.store().log().require();
     AofLifeCycle.Change change = storage.lifeCycle().beginSwitch();
@@ -162,6 +163,8 @@ public final class EarlyBase implements RacingLoad {
     }
     try {
       while (!change.hasJournalEnded() || !change.isDrained()) {
+        // The journal may be waiting for disk space, so serve clients and notice a stop.
+        progress.read(base.bytes());
         environment.sleep(POLL_NANOS);
       }
       if (!change.isFormerComplete()) {
@@ -170,6 +173,10 @@ public final class EarlyBase implements RacingLoad {
       log.continueAt(Objects.requireNonNull(base.store().base()), history);
     } catch (IOException e) {
       change.failed(FileErrors.osError(e));
+      throw e;
+    } catch (RuntimeException e) {
+      // A stop waits for every change to end.
+      change.cancel("the start was interrupted");
       throw e;
     }
     change.restartStream(base.offset(), database);
