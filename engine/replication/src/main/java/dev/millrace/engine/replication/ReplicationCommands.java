@@ -11,6 +11,7 @@ import static dev.millrace.engine.command.CommandFlag.NO_ASYNC_LOADING;
 import static dev.millrace.engine.command.CommandFlag.NO_MULTI;
 import static dev.millrace.engine.command.CommandFlag.STALE;
 
+import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.resync.BaseFirstTerms;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.transfer.SegmentProtocol;
@@ -208,8 +209,11 @@ public final class ReplicationCommands implements CommandGroup {
         .psync(call.client(), call.text(1), firstByte, hasAllData(), call.serverMillis());
   }
 
+  /** A base with a command in doubt might replace the only intact value, which a replica has. */
   private boolean hasAllData() {
-    return !role.isReplica() || role.facts().content() == ReplicaFacts.Content.COMPLETE;
+    SegmentedLog log = replication.segments();
+    return (log == null || log.checks().doubts() == 0)
+        && (!role.isReplica() || role.facts().content() == ReplicaFacts.Content.COMPLETE);
   }
 
   /**

@@ -513,6 +513,18 @@ class BaseFirstTest {
 
   @Simulated
   @Test
+  void l5_aMasterWithACommandInDoubtSendsNoBaseFirst() throws IOException {
+    BaseFirstOutage outage = new BaseFirstOutage();
+    outage.master.stop();
+    Files.createFile(outage.master.logDirectory().resolve("doubt-" + (outage.leftAt - 1)));
+    outage.master.restart();
+
+    outage.replica.follow(outage.master);
+    outage.assertCatchesUpHavingSkipped(0);
+  }
+
+  @Simulated
+  @Test
   void aWritableReplicaKeepsItsOwnWrites() {
     BaseFirstOutage outage = new BaseFirstOutage();
     outage.replica.client().text("CONFIG", "SET", "replica-read-only", "no");
