@@ -40,7 +40,8 @@ public final class RealRedis extends ProcessPeer {
 
   /** {@code config/test-programs} installs a Redis 7.0 if the system has another release. */
   private static Path program() {
-    Path installed = Path.of(System.getenv("HOME"), ".cache/millrace/redis-7.0.12/bin/redis-server");
+    Path installed =
+        Path.of(System.getenv("HOME"), ".cache/millrace/redis-7.0.12/bin/redis-server");
     return Files.isExecutable(installed) ? installed : Program.require("redis-server");
   }
 
