@@ -166,6 +166,12 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     }
   }
 
+  /** Whether {@code requirepass} is set, but the user {@code default} has other passwords. */
+  public boolean overridesRequirepass() {
+    byte[] password = requirepass.bytes();
+    return password.length > 0 && !defaultUser.passwords.contains(Passwords.hash(password));
+  }
+
   /** Handles AUTH without a user name. */
   public void authenticate(Client client, byte[] password, String command) {
     if (defaultUser.noPassword) {

@@ -6,9 +6,13 @@ import dev.millrace.engine.acl.AclFile;
 import dev.millrace.engine.config.Config;
 import java.io.IOException;
 import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Loads the configured ACL users at startup. */
 final class Users {
+  private static final Logger LOG = LoggerFactory.getLogger(Users.class);
+
   private Users() {}
 
   /**
@@ -19,6 +23,17 @@ final class Users {
    */
   static void load(Config config, AccessControl access) throws IOException {
     access.commandsDeclared();
+    define(config, access);
+    // Either may be the newer one, so neither is changed.
+    if (access.overridesRequirepass()) {
+      LOG.warn(
+          "requirepass is ignored, because the line 'user default' in the configuration or the"
+              + " aclfile has other passwords. CONFIG REWRITE, ACL SAVE and failovers write that"
+              + " line. To apply requirepass, delete the line and restart");
+    }
+  }
+
+  private static void define(Config config, AccessControl access) throws IOException {
     try {
       if (!config.server.aclfile.isSet()) {
         access.configure(config.userLines());

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.RealRedis;
+import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.engine.testing.RespError;
 import java.io.UncheckedIOException;
@@ -190,6 +191,17 @@ class AclFileTest {
       admin.text("CONFIG", "SET", "requirepass", "");
       admin.text("ACL", "LOAD");
       assertThat(server.connect().text("PING")).isEqualTo("PONG");
+    }
+  }
+
+  @Test
+  void aStartShouldWarnOfARequirepassThatTheDefaultUserOverrides() throws Exception {
+    String file = aclFile("user default on >filed ~* +@all\n").toString();
+    try (LiveServer server = LiveServer.start("--aclfile", file, "--requirepass", "edited")) {
+      assertThat(server.log()).contains("requirepass is ignored");
+    }
+    try (LiveServer server = LiveServer.start("--aclfile", file, "--requirepass", "filed")) {
+      assertThat(server.log()).doesNotContain("requirepass is ignored");
     }
   }
 
