@@ -10,16 +10,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SandboxTest {
   private static final long BYTES_MAX = 24 << 20;
 
+  /** Lua code that fills the table {@code t} until that fails. */
+  private static String filledBy(String growth) {
+    return "local t = {} pcall(function() for i = 1, 3000000 do " + growth + " end end) ";
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"table.insert(t, i)", "rawset(t, i, i)", "rawset(t, -i, i)"})
   void l7_aTableShouldNotDoubleBeyondTheMemoryLimit(String growth) {
     try (LuaFixture fixture = new LuaFixture(BYTES_MAX)) {
       Sandbox _ = fixture.installSandbox();
-      String fill =
-          "local t = {} pcall(function() for i = 1, 3000000 do %s end end)"
-              + " return collectgarbage('count') * 1024";
+      String script = filledBy(growth) + "return collectgarbage('count') * 1024";
 
-      double bytes = Double.parseDouble(fixture.run(fill.formatted(growth)));
+      double bytes = Double.parseDouble(fixture.run(script));
       assertThat(bytes).isBetween(BYTES_MAX / 4.0, (double) BYTES_MAX);
     }
   }
@@ -28,9 +31,7 @@ class SandboxTest {
   void anArrayThatCannotGrowShouldStillTakeAField() {
     try (LuaFixture fixture = new LuaFixture(BYTES_MAX)) {
       Sandbox _ = fixture.installSandbox();
-      String script =
-          "local t = {} pcall(function() for i = 1, 3000000 do table.insert(t, i) end end)"
-              + " rawset(t, 'field', 'new') return t.field";
+      String script = filledBy("table.insert(t, i)") + "rawset(t, 'field', 'new') return t.field";
 
       assertThat(fixture.run(script)).isEqualTo("new");
     }
@@ -42,10 +43,10 @@ class SandboxTest {
     try (LuaFixture fixture = new LuaFixture(BYTES_MAX)) {
       Sandbox _ = fixture.installSandbox();
       String script =
-          "local t = {} pcall(function() for i = 1, 3000000 do rawset(t, %1$s, i) end end)"
-              + " local i = 7 rawset(t, %1$s, 'new') return t[%1$s]";
+          filledBy("rawset(t, " + key + ", i)")
+              + "local i = 7 rawset(t, %1$s, 'new') return t[%1$s]".formatted(key);
 
-      assertThat(fixture.run(script.formatted(key))).isEqualTo("new");
+      assertThat(fixture.run(script)).isEqualTo("new");
     }
   }
 
