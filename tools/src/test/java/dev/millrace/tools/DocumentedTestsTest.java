@@ -101,7 +101,7 @@ class DocumentedTestsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"absent", "resync absent", "engine/process", "-Plong"})
+  @ValueSource(strings = {"nonexistent", "resync nonexistent", "engine/process", "-Plong"})
   void shouldNotStartMavenUnlessEachNameHasTests(String arguments) throws Exception {
     Outcome outcome = runTest(arguments, ONE_TEST, 0);
     assertThat(outcome.status()).isEqualTo(1);
