@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.millrace.engine.testing.InProcessServer;
-import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.LiveServer;
+import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.engine.testing.RespError;
 import java.io.UncheckedIOException;
