@@ -105,8 +105,9 @@ final class GuideShell implements AutoCloseable {
   }
 
   private Program bash(String statement) {
-    String script = "set -ae; . ./variables\n%s\nexport -p >variables; jobs -p >jobs";
-    return Program.run(root, "bash", "-c", script.formatted(statement));
+    String script =
+        "set -ae; . ./variables\n" + statement + "\nexport -p >variables; jobs -p >jobs";
+    return Program.run(root, "bash", "-c", script);
   }
 
   private static ProcessHandle serverAt(String port) {

@@ -18,17 +18,7 @@ class GuideTest {
   @TempDir Path root;
 
   @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "quick-start",
-        "production",
-        "replicas",
-        "sentinel",
-        "cluster",
-        "voters",
-        "backup",
-        "restore"
-      })
+  @ValueSource(strings = {"quick-start", "production", "replicas", "sentinel", "restore"})
   void everyCommandSucceedsAndPrintsWhatThePageSays(String page) throws Exception {
     try (GuideShell shell = new GuideShell(root)) {
       List<String> statements =
@@ -38,5 +28,12 @@ class GuideTest {
         shell.type(statement);
       }
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"cluster", "voters", "backup"})
+  @Tag("long")
+  void thePagesWithMoreProcessesWorkToo(String page) throws Exception {
+    everyCommandSucceedsAndPrintsWhatThePageSays(page);
   }
 }
