@@ -14,7 +14,6 @@ import dev.millrace.engine.pipeline.AccessCheck;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.pubsub.PubSub;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -69,6 +68,9 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
   private final boolean usesAclFile;
   private final TextDirective requirepass;
   private Runnable authListener = () -> {};
+
+  /** What the {@code requirepass} of the start means as a user line; null once it has changed. */
+  private @Nullable String impliedLine;
 
   /**
    * Starts with only the unrestricted {@code default} user, whose password is {@code requirepass}.
@@ -155,6 +157,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
   /** Applies {@code requirepass}, which replaces all passwords of the user {@code default}. */
   public void applyRequirepass() {
     setPassword(defaultUser, requirepass.bytes());
+    impliedLine = null;
     authListener.run();
   }
 
@@ -322,11 +325,22 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     return commands;
   }
 
-  /** Formats each user as one line for the ACL file or the configuration file. */
+  /** Formats each user as one line of an ACL file. */
   public List<String> lines() {
-    List<String> lines = new ArrayList<>();
-    users.forEach((name, user) -> lines.add("user " + name + " " + text.of(user)));
-    return lines;
+    return users.values().stream().map(this::line).toList();
+  }
+
+  /**
+   * The lines for CONFIG REWRITE. One that only repeats {@code requirepass} is left out, because it
+   * would override a later edit of that directive. After CONFIG SET it is needed: the server's
+   * arguments may still have the former password.
+   */
+  public List<String> configurationLines() {
+    return lines().stream().filter(line -> !line.equals(impliedLine)).toList();
+  }
+
+  private String line(AclUser user) {
+    return "user " + user.name() + " " + text.of(user);
   }
 
   /**
@@ -482,6 +496,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
    * @param lines the tokenized lines, each starting with {@code user}
    */
   public void configure(List<List<String>> lines) throws AclException {
+    impliedLine = defaultUser.noPassword ? null : line(defaultUser);
     new UserLines(rules, commands.version()).parseConfiguration(lines).forEach(this::put);
     applyRequirepassIfOpen(defaultUser);
     users.forEach((name, user) -> configuredRules.put(name, text.of(user)));

@@ -28,8 +28,7 @@ final class Users {
     if (access.overridesRequirepass()) {
       LOG.warn(
           "requirepass is ignored, because the line 'user default' in the configuration or the"
-              + " aclfile has other passwords. CONFIG REWRITE, ACL SAVE and failovers write that"
-              + " line. To apply requirepass, delete the line and restart");
+              + " aclfile has other passwords. To apply requirepass, delete that line and restart");
     }
   }
 
@@ -53,6 +52,6 @@ final class Users {
 
   /** The user lines for the configuration file; empty if an ACL file is used. */
   static List<String> lines(Config config, AccessControl access) {
-    return config.server.aclfile.isSet() ? List.of() : access.lines();
+    return config.server.aclfile.isSet() ? List.of() : access.configurationLines();
   }
 }

@@ -11,11 +11,13 @@ import dev.millrace.engine.server.Server;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.process.ServerProcess;
+import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -34,6 +36,7 @@ class StoredUsersTest {
           "\0", "\1", "\177", "\u00e4", "\u0085", "|");
 
   private final SplittableRandom random = new SplittableRandom(Long.getLong("millrace.seed", 1));
+  private final int port = ServerProcess.freePort();
 
   private String oddText() {
     return random
@@ -77,24 +80,79 @@ class StoredUsersTest {
   @Test
   void aUserOfAnIncludedFileShouldStayThere(@TempDir Path directory) throws Exception {
     Path included = Files.writeString(directory.resolve("users.conf"), "user app on nopass +get");
-    int port = ServerProcess.freePort();
-    Path file =
-        Files.write(
-            directory.resolve("main.conf"),
-            List.of("include " + included, "bind 127.0.0.1", "port " + port, "dir " + directory));
+    Path file = configuration(directory, "include " + included);
     for (String change : List.of("ACL SETUSER app off", "ACL DELUSER app")) {
-      Config config = new Config();
-      new ConfigLoader(config, "test")
-          .load(ServerArguments.parse(List.of(file.toString())), InputStream.nullInputStream());
-      Server server = new Server(config, new Plugins(List.of()), () -> {}, () -> {});
-      server.start();
-      try (RespClient client = RespClient.connect(port)) {
-        client.text("CONFIG", "REWRITE");
-        client.text((Object[]) change.split(" "));
-        assertThat(client.wire("CONFIG", "REWRITE")).contains("defined in an included file");
-      } finally {
-        server.stop();
-      }
+      run(
+          List.of(file.toString()),
+          client -> {
+            client.text("CONFIG", "REWRITE");
+            client.text((Object[]) change.split(" "));
+            assertThat(client.wire("CONFIG", "REWRITE")).contains("defined in an included file");
+          });
+    }
+  }
+
+  @Test
+  void aPasswordThatIsEditedAfterARewriteShouldApply(@TempDir Path directory) throws Exception {
+    Path file = configuration(directory, "requirepass former");
+    run(
+        List.of(file.toString()),
+        client -> {
+          client.text("AUTH", "former");
+          client.text("CONFIG", "REWRITE");
+        });
+
+    Files.writeString(file, Files.readString(file).replace("former", "edited"));
+
+    run(List.of(file.toString()), client -> assertAcceptsOnly(client, "edited"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"CONFIG SET requirepass changed", "ACL SETUSER default >changed <former"})
+  void aChangedPasswordShouldOutlastAnArgumentWithTheFormerOne(
+      String change, @TempDir Path directory) throws Exception {
+    List<String> arguments =
+        List.of(configuration(directory, "").toString(), "--requirepass", "former");
+    run(
+        arguments,
+        client -> {
+          client.text("AUTH", "former");
+          client.text((Object[]) change.split(" "));
+          client.text("CONFIG", "REWRITE");
+        });
+
+    for (int start = 0; start < 2; start++) {
+      run(
+          arguments,
+          client -> {
+            assertAcceptsOnly(client, "changed");
+            client.text("CONFIG", "REWRITE");
+          });
+    }
+  }
+
+  private static void assertAcceptsOnly(RespClient client, String password) {
+    assertThat(client.wire("AUTH", "former")).startsWith("-WRONGPASS");
+    assertThat(client.text("AUTH", password)).isEqualTo("OK");
+  }
+
+  private Path configuration(Path directory, String line) throws IOException {
+    return Files.write(
+        directory.resolve("main.conf"),
+        List.of(line, "bind 127.0.0.1", "port " + port, "dir " + directory));
+  }
+
+  /** Runs a server with these arguments for one client. */
+  private void run(List<String> arguments, Consumer<RespClient> session) throws Exception {
+    Config config = new Config();
+    new ConfigLoader(config, "test")
+        .load(ServerArguments.parse(arguments), InputStream.nullInputStream());
+    Server server = new Server(config, new Plugins(List.of()), () -> {}, () -> {});
+    server.start();
+    try (RespClient client = RespClient.connect(port)) {
+      session.accept(client);
+    } finally {
+      server.stop();
     }
   }
 
