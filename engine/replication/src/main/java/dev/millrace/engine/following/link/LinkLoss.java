@@ -1,8 +1,10 @@
 package dev.millrace.engine.following.link;
 
-import dev.millrace.aof.zstd.UndecodableException;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.config.ReplicaOf;
+import java.io.IOException;
 import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,9 +72,11 @@ final class LinkLoss {
     String localReason = closeReason;
     closeReason = null;
     String cause =
-        failure instanceof UndecodableException
-            ? String.valueOf(failure.getMessage())
-            : failure.toString();
+        switch (failure) {
+          case UnknownHostException _ -> "cannot resolve the host name " + master.host();
+          case IOException _ -> FileErrors.of(failure);
+          default -> failure.toString();
+        };
     if (failure instanceof UnloadableRdbException copy) {
       what = "Cannot load the full sync from master";
       cause =

@@ -1,6 +1,7 @@
 package dev.millrace.engine.integration.link;
 
 import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
@@ -20,5 +21,6 @@ class RefusingMasterTest {
         SimulatedServer.start(SimulatedServer.start(masterDirectives).replicaOf());
     eventually(() ->
         replica.info("replication").getOrDefault("master_link_down_reason", "").contains(advice));
+    assertThat(replica.info("replication").get("master_link_down_reason")).doesNotContain("java.");
   }
 }
