@@ -21,6 +21,10 @@ final class Handovers {
 
   private static final long REPLY_TIMEOUT = 2_000;
 
+  /** Only the master sees why, such as that it lacks masterauth. */
+  private static final String LATE =
+      "the replica did not become the master in time; the master's server log has the cause";
+
   static final String MASTER_LOST = "the master has stopped replying";
 
   private final Clock clock;
@@ -116,7 +120,7 @@ final class Handovers {
    * later.
    */
   void cancel(Master master, Failover failover) {
-    refuse(master, failover, "the replica did not become the master in time");
+    refuse(master, failover, LATE);
     master.link.send(InstanceCommands.command(master, "FAILOVER", "ABORT"), reply -> {});
   }
 

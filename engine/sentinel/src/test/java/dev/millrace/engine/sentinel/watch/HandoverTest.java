@@ -87,7 +87,9 @@ class HandoverTest {
     assertThat(replica.received).doesNotContain("SLAVEOF NO ONE");
     assertThat(world.events)
         .containsSubsequence(
-            "-handover " + AT_MASTER + " #the replica did not become the master in time",
+            "-handover "
+                + AT_MASTER
+                + " #the replica did not become the master in time; the master's server log has the cause",
             "-failover-abort-slave-timeout " + AT_MASTER);
     assertThat(world.field("flags", "master", "m")).isEqualTo("master");
   }
