@@ -93,7 +93,10 @@ final class Report {
             .map(each -> each.getKey() + " (" + each.getValue() + ")")
             .collect(Collectors.joining("; ", "a cluster of ", ""));
     cluster.figures.putAll(first.figures);
-    cluster.next = first.next;
+    nodes.stream()
+        .filter(node -> !node.next.isEmpty())
+        .findFirst()
+        .ifPresent(node -> cluster.next = node.next);
     cluster.configAdvice.addAll(first.configAdvice);
     nodes.forEach(node -> cluster.steps.addAll(node.steps));
     for (Section section : Section.values()) {
@@ -199,7 +202,7 @@ final class Report {
   /** Drops the advice that this file follows, and makes the server that is started next use it. */
   void useConfig(String file) {
     findings.values().forEach(all -> all.removeIf(each -> configAdvice.contains(each.text)));
-    if (next.getFirst().equals("server")) {
+    if (!next.isEmpty() && next.getFirst().equals("server")) {
       next = Stream.concat(Stream.of("server", file), next.stream().skip(2)).toList();
     }
   }
@@ -232,7 +235,7 @@ final class Report {
       object.put("nodes", nodes.stream().map(Report::summary).toList());
     }
     object.put("steps", steps.stream().map(each -> each.heading).toList());
-    object.put("next", nextCommand());
+    object.put("next", next.isEmpty() ? "" : nextCommand());
     return Json.of(object);
   }
 
@@ -255,6 +258,13 @@ final class Report {
       }
     }
     out.printf("%nResult: %s.%n", verdict().text);
+    // A source that is Millrace needs no migration.
+    if (!next.isEmpty()) {
+      printSteps(out);
+    }
+  }
+
+  private void printSteps(PrintWriter out) {
     out.println(
         steps.stream()
             .map(each -> '"' + each.heading + '"')

@@ -82,20 +82,20 @@ final class ServerCheck {
           "scripts",
           scripts + " cached: EVALSHA gets NOSCRIPT until clients load them again");
     }
-    chooseNext(address, info);
+    if (!isMillrace(info)) {
+      chooseNext(address, info);
+    }
     return directives == null || directives.isEmpty() || users == null
         ? null
         : new RunningConfig(directives, info, users, server.session().login().usesTls(address));
   }
 
   private void describe(InfoText info) {
-    String valkey = info.text("valkey_version");
-    String product = valkey.isEmpty() ? "Redis " + info.text("redis_version") : "Valkey " + valkey;
     boolean isReplica = info.text("role").equals("slave");
     report.describe(
         info.names().isEmpty()
             ? "a server that refuses INFO"
-            : product + (isReplica ? ", replica" : ", master"));
+            : product(info) + (isReplica ? ", replica" : ", master"));
     if (isReplica) {
       report.add(
           Section.NOT_CHECKED,
@@ -105,6 +105,19 @@ final class ServerCheck {
               + ":"
               + info.text("master_port"));
     }
+  }
+
+  private static String product(InfoText info) {
+    if (isMillrace(info)) {
+      return "Millrace " + info.text("millrace_version");
+    }
+    return isValkey(info)
+        ? "Valkey " + info.text("valkey_version")
+        : "Redis " + info.text("redis_version");
+  }
+
+  private static boolean isMillrace(InfoText info) {
+    return !info.text("millrace_version").isEmpty();
   }
 
   static boolean isValkey(InfoText info) {

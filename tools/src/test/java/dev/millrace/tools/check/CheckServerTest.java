@@ -100,6 +100,15 @@ class CheckServerTest {
   }
 
   @Test
+  void aMillraceShouldBeNamedAndGetNoStepsOfAMigration() {
+    try (InProcessServer server = InProcessServer.start()) {
+      assertThat(CommandLineRun.of("check", address(server), "--measure", "1s").out())
+          .contains(address(server) + ": Millrace ", "Result: ")
+          .doesNotContain("Steps:", "Next");
+    }
+  }
+
+  @Test
   void everyChangedDirectiveShouldBeListedAndNoDefault() {
     List<String> names =
         List.of(
