@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 public record LogDirectory(Path path, FileSegmentStore store, LogOptions options) {
   private static final String MANIFEST_SUFFIX = ".manifest";
   private static final String TEMPORARY_PREFIX = "temp";
-  private static final String NO_LEDGER = "the ledger is missing";
+  private static final String NO_LEDGER = "the ledger is missing or still empty";
   private static final String CORRUPT_LEDGER = "the ledger is corrupt";
   private static final Pattern REDIS_FILE = Pattern.compile(".+\\.\\d+\\.(base|incr)\\.(rdb|aof)");
 

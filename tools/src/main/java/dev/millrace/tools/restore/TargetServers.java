@@ -122,14 +122,17 @@ public final class TargetServers implements AutoCloseable {
 
   /** Describes a server's error reply to a command on a key. */
   public static String refusal(Address address, byte[] key, String error) {
-    return address
-        + " refused the key '"
-        + KeyText.of(key)
-        + "': "
-        + error
-        + (error.matches("ERR (DUMP payload version|Bad data format).*")
-            ? ". The target must be Millrace, Valkey or Redis 7.0 or later, and know the key's type. Valkey takes expiring hash fields only from `restore --for-redis`"
-            : "");
+    return address + " refused the key '" + KeyText.of(key) + "': " + error + adviceOn(error);
+  }
+
+  private static String adviceOn(String error) {
+    if (error.matches("ERR (DUMP payload version|Bad data format).*")) {
+      return ". The target must be Millrace, Valkey or Redis 7.0 or later, and know the key's type. Valkey takes expiring hash fields only from `restore --for-redis`";
+    }
+    if (error.startsWith("ERR unknown command")) {
+      return ". Give --into the address of a master, not of a Sentinel or a voter";
+    }
+    return error.startsWith("READONLY") ? " Give --into the address of its master" : "";
   }
 
   /** Describes a connection that broke while a key was being sent. */

@@ -90,6 +90,16 @@ class RdbImportTest {
   }
 
   @Test
+  void aTargetThatIsNoMasterShouldBeNamedAsTheCause() {
+    send(source, "SET key 1");
+    send(target, "REPLICAOF 127.0.0.1 " + ServerProcess.freePort());
+    try (InProcessServer dataless = InProcessServer.start("--rename-command", "RESTORE", "")) {
+      assertThat(restore(saved(), target).err()).contains("the address of its master");
+      assertThat(restore(saved(), dataless).err()).contains("not of a Sentinel");
+    }
+  }
+
+  @Test
   void aClusterShouldGetEachKeyOnItsShardAndLibrariesOnAll() {
     String bus = "" + ServerProcess.freePort();
     try (InProcessServer one =
