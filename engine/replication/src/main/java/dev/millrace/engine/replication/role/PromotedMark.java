@@ -19,35 +19,42 @@ public record PromotedMark(Config config) {
   private static final Logger LOG = LoggerFactory.getLogger(PromotedMark.class);
   private static final String MONITORED = " monitored";
 
+  /** Whether the server was promoted by hand, and what has happened since. */
+  enum Standing {
+    NONE,
+    PROTECTED,
+    /** Sentinels may demote it again. The mark stays, because an old replicaof may still be set. */
+    MONITORED
+  }
+
   Path path() {
     Path log = config.persistence.logDirectory();
     return log.resolveSibling(log.getFileName() + ".promoted");
   }
 
   /** The file's line. Servers without an AOF may share a directory, so it names its owner. */
-  String line(boolean isMonitored) {
-    String owner = "port " + config.network.port.value() + " tls-port " + config.tls.port.value();
-    return isMonitored ? owner + MONITORED : owner;
+  String line(Standing standing) {
+    return standing == Standing.MONITORED ? owner() + MONITORED : owner();
   }
 
-  boolean exists() {
+  private String owner() {
+    return "port " + config.network.port.value() + " tls-port " + config.tls.port.value();
+  }
+
+  Standing read() {
+    if (!Files.exists(path())) {
+      return Standing.NONE;
+    }
     try {
-      return Files.exists(path())
-          && (config.persistence.appendonly.value()
-              || Files.readString(path()).strip().replace(MONITORED, "").equals(line(false)));
+      String line = Files.readString(path()).strip();
+      if (!config.persistence.appendonly.value() && !line.replace(MONITORED, "").equals(owner())) {
+        return Standing.NONE;
+      }
+      return line.endsWith(MONITORED) ? Standing.MONITORED : Standing.PROTECTED;
     } catch (IOException e) {
       LOG.warn(
           "Cannot read {}, so this server counts as promoted by hand: {}", path(), e.toString());
-      return true;
-    }
-  }
-
-  /** Whether a Sentinel has monitored the server as its master since the promotion. */
-  boolean isMonitored() {
-    try {
-      return Files.readString(path()).contains(MONITORED);
-    } catch (IOException _) {
-      return false;
+      return Standing.PROTECTED;
     }
   }
 
@@ -58,7 +65,10 @@ public record PromotedMark(Config config) {
   public void refuseStartAsReplica() throws IOException {
     // An election sets replicaof too.
     boolean isConfigured = !config.consensus.isOn() && !config.cluster.enabled.value();
-    if (isConfigured && config.replication.replicaof.value().isSet() && exists() && hasData()) {
+    if (isConfigured
+        && config.replication.replicaof.value().isSet()
+        && read() != Standing.NONE
+        && hasData()) {
       throw new IOException(
           "this server was promoted by hand, but replicaof is set, and a start as a replica would"
               + " discard the writes that it has accepted since. To stay the master, remove replicaof"

@@ -17,6 +17,7 @@ import dev.millrace.engine.persistence.files.DiskUse;
 import dev.millrace.engine.persistence.files.LineFile;
 import dev.millrace.engine.protocol.ReplyWriter;
 import dev.millrace.engine.replication.resync.SentinelRequests;
+import dev.millrace.engine.replication.role.PromotedMark.Standing;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -45,12 +46,11 @@ public final class PromotedStandby implements AutoCloseable {
    */
   private static final long UNELECTABLE_LINK_DOWN_SECONDS = Integer.MAX_VALUE;
 
-  private enum Protection {
-    OFF,
-    /** Found at the start. Until the dataset is loaded, no hello ends it. */
+  private enum Marking {
+    /** Also after a promotion without persistence, where a restart leaves no writes to protect. */
+    UNMARKED,
+    /** Found at the start. Until the dataset is loaded, no hello ends the protection. */
     LOADING,
-    /** Without persistence, a restart leaves no writes to protect, so there is no mark. */
-    IN_MEMORY,
     MARKED
   }
 
@@ -62,11 +62,8 @@ public final class PromotedStandby implements AutoCloseable {
   private final LineFile file;
   private final Cooldown sinceDissent = new Cooldown(DISSENT_MILLIS);
   private final Cooldown sinceRefusal = new Cooldown(TWO_MASTERS_MILLIS);
-  private Protection protection = Protection.OFF;
-
-  /** Sentinels may demote it again. The mark stays, because an old replicaof may still be set. */
-  private boolean isMonitored;
-
+  private Standing standing = Standing.NONE;
+  private Marking marking = Marking.UNMARKED;
   private String otherMaster = "";
   private long refusals;
 
@@ -87,8 +84,8 @@ public final class PromotedStandby implements AutoCloseable {
 
   /** Reads the mark, on the thread that starts the server. */
   public void restore() {
-    protection = mark.exists() ? Protection.LOADING : Protection.OFF;
-    isMonitored = protection == Protection.LOADING && mark.isMonitored();
+    standing = mark.read();
+    marking = standing == Standing.NONE ? Marking.UNMARKED : Marking.LOADING;
   }
 
   /** Called once the dataset is loaded. */
@@ -97,22 +94,22 @@ public final class PromotedStandby implements AutoCloseable {
     sinceDissent.start(clockMillis.getAsLong());
     if (config.replication.replicaof.value().isSet()) {
       release("it has started as a replica");
-    } else if (protection == Protection.LOADING) {
-      protection = Protection.MARKED;
-      if (!isMonitored) {
+    } else if (marking == Marking.LOADING) {
+      marking = Marking.MARKED;
+      if (isProtected()) {
         LOG.info("This server was promoted by hand, so no Sentinel can demote it");
       }
     }
   }
 
   private boolean isProtected() {
-    return protection != Protection.OFF && !isMonitored;
+    return standing == Standing.PROTECTED;
   }
 
-  private void setMonitored(boolean value) {
-    isMonitored = value;
-    if (protection == Protection.MARKED) {
-      file.set(mark.line(value));
+  private void become(Standing next) {
+    standing = next;
+    if (marking == Marking.MARKED) {
+      file.set(mark.line(next));
     }
   }
 
@@ -125,7 +122,7 @@ public final class PromotedStandby implements AutoCloseable {
       return;
     }
     promoted();
-    if (protection == Protection.MARKED && call.client().connection() != null) {
+    if (marking == Marking.MARKED && call.client().connection() != null) {
       Waiting waiting = Waiting.begin(clients, call);
       file.whenSaved(failure -> waiting.end(client -> writeSaved(client.reply(), failure)));
     } else {
@@ -149,8 +146,7 @@ public final class PromotedStandby implements AutoCloseable {
     if (config.replication.replicaPriority.value() != 0) {
       release("REPLICAOF NO ONE has run with a replica-priority other than 0");
     } else if (!isProtected()) {
-      setMonitored(false);
-      protection = protection == Protection.OFF ? Protection.IN_MEMORY : protection;
+      become(Standing.PROTECTED);
       save();
       LOG.warn(
           "This server has replica-priority 0 and was promoted by hand, so no Sentinel can demote"
@@ -161,11 +157,12 @@ public final class PromotedStandby implements AutoCloseable {
 
   /** Ends the protection, if there is one, and deletes the mark. */
   void release(String why) {
-    if (protection != Protection.OFF) {
-      if (protection != Protection.IN_MEMORY) {
+    if (standing != Standing.NONE) {
+      if (marking != Marking.UNMARKED) {
         file.set(null);
       }
-      protection = Protection.OFF;
+      standing = Standing.NONE;
+      marking = Marking.UNMARKED;
       sinceRefusal.cancel();
       LOG.warn("This server no longer counts as promoted by hand: {}", why);
     }
@@ -173,9 +170,11 @@ public final class PromotedStandby implements AutoCloseable {
 
   /** Writes the mark once the server has persistence, or retries a failed write. */
   public void save() {
-    if (protection == Protection.IN_MEMORY && !DiskUse.isMemoryOnly(config.persistence)) {
-      protection = Protection.MARKED;
-      file.set(mark.line(isMonitored));
+    if (standing != Standing.NONE
+        && marking == Marking.UNMARKED
+        && !DiskUse.isMemoryOnly(config.persistence)) {
+      marking = Marking.MARKED;
+      file.set(mark.line(standing));
     }
     file.writeIfDue();
   }
@@ -186,7 +185,7 @@ public final class PromotedStandby implements AutoCloseable {
    */
   public void published(Call call) {
     Connection from =
-        isProtected() && protection != Protection.LOADING ? call.client().connection() : null;
+        isProtected() && marking != Marking.LOADING ? call.client().connection() : null;
     ReplicaOf master = from == null ? null : SentinelRequests.masterInHello(call);
     if (from == null || master == null) {
       return;
@@ -194,7 +193,7 @@ public final class PromotedStandby implements AutoCloseable {
     if (!SentinelRequests.isOwn(master, from, config.replication)) {
       sinceDissent.start(clockMillis.getAsLong());
     } else if (sinceDissent.isOver(clockMillis.getAsLong())) {
-      setMonitored(true);
+      become(Standing.MONITORED);
       sinceRefusal.cancel();
       LOG.warn("A Sentinel monitors this server as the master, so Sentinels may demote it again");
     }
