@@ -88,6 +88,9 @@ final class Failover {
   /** The replica that becomes the master; null until it is chosen. */
   @Nullable Replica promoted;
 
+  /** The report by which it was chosen. */
+  InfoReport chosenBy = InfoReport.NONE;
+
   Failover(long epoch, Cause cause, long now) {
     this.epoch = epoch;
     this.cause = cause;

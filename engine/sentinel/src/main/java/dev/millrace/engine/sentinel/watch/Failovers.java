@@ -99,13 +99,15 @@ final class Failovers {
   void reported(Replica replica) {
     Master master = replica.master();
     Failover failover = master.failover;
-    if (replica.role == Role.REPLICA) {
+    if (failover == null) {
+      return;
+    }
+    boolean isAwaited = failover.promoted == replica && !failover.state.hasNewMaster();
+    if (isAwaited && LostData.isLostBetween(failover.chosenBy, replica.report)) {
+      promotion.abandon(master, failover);
+    } else if (replica.role == Role.REPLICA) {
       reconfiguration.reported(replica);
-    } else if (failover != null
-        && failover.promoted == replica
-        && failover.state == State.WAIT_PROMOTION
-        // The other replicas would discard their data to follow it.
-        && !replica.mayHaveLostData()) {
+    } else if (isAwaited && failover.state == State.WAIT_PROMOTION && !replica.report.isLoading()) {
       promotion.done(master, failover);
       stateFile.save(stateFile.changed(), failure -> promotion.demoteOldMaster(master, failover));
       if (self.crashes.contains(Self.Crash.AFTER_PROMOTION)) {

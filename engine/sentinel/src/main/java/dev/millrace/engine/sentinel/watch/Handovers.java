@@ -22,7 +22,7 @@ final class Handovers {
   private static final long REPLY_TIMEOUT = 2_000;
 
   /** Only the master sees why, such as that it lacks masterauth. */
-  private static final String LATE =
+  static final String LATE =
       "the replica did not become the master in time; the master's server log has the cause";
 
   static final String MASTER_LOST = "the master has stopped replying";
@@ -119,8 +119,8 @@ final class Handovers {
    * Sends FAILOVER ABORT for a handover that the master has accepted, so that it cannot complete
    * later.
    */
-  void cancel(Master master, Failover failover) {
-    refuse(master, failover, LATE);
+  void cancel(Master master, Failover failover, String why) {
+    refuse(master, failover, why);
     master.link.send(InstanceCommands.command(master, "FAILOVER", "ABORT"), reply -> {});
   }
 

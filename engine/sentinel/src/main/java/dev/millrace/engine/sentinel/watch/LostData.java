@@ -66,7 +66,18 @@ final class LostData {
 
   /** Whether the replica has writes that its master has lost in the restart. */
   static boolean hasLostWrites(Replica replica, Restart restart) {
-    Verdict verdict = judge(replica, restart);
+    return isLoss(judge(replica, restart));
+  }
+
+  /** Whether a server has restarted between two reports, and lacks writes that it had. */
+  static boolean isLostBetween(InfoReport before, InfoReport now) {
+    Dataset held = new Dataset(before.ids(), before.history().offset(), before.keys());
+    return !now.runId().equals(before.runId())
+        && !now.isLoading()
+        && isLoss(compare(now, before, held, before.following().writesEnd()));
+  }
+
+  private static boolean isLoss(Verdict verdict) {
     return verdict != Verdict.INTACT && verdict != Verdict.INCONCLUSIVE;
   }
 
@@ -74,7 +85,6 @@ final class LostData {
     Master master = replica.master();
     InfoReport own = replica.report;
     InfoReport before = restart.before();
-    InfoReport now = master.report;
     // Only what the replica has from the master's previous process can have been lost.
     long held = own.history().commonWith(before.history());
     if (replica.isDown || !own.history().isKnown() || held <= 0) {
@@ -83,13 +93,21 @@ final class LostData {
     // A replica that is behind still has keys that the master had deleted before its restart.
     boolean isBehind = held < before.history().offset() && before.keys() >= 0;
     long keys = isBehind ? Math.min(before.keys(), own.keys()) : own.keys();
+    return compare(
+        master.report,
+        master.lastRecognized,
+        new Dataset(own.ids(), held, keys),
+        own.following().writesEnd());
+  }
+
+  /** Compares a restarted server, whose previous process reported {@code last}, with a dataset. */
+  private static Verdict compare(InfoReport now, InfoReport last, Dataset held, long writesEnd) {
     // Redis and Valkey with an AOF keep their data through a restart, but drop their IDs.
-    boolean keepsIds =
-        !now.origin().mayHaveLostIds() || (now.isMillrace() && master.lastRecognized.isMillrace());
+    boolean keepsIds = !now.origin().mayHaveLostIds() || (now.isMillrace() && last.isMillrace());
     return LostDataRule.judge(
         new Dataset(now.ids(), now.history().offset(), now.keys()),
         Start.of(now.text(), keepsIds),
-        new Dataset(own.ids(), held, keys),
-        offset -> offset < own.following().writesEnd());
+        held,
+        offset -> offset < writesEnd);
   }
 }

@@ -71,6 +71,7 @@ final class Promotion {
     events.emit(Level.WARNING, "+selected-slave", replica);
     events.emit(Level.NOTICE, "+failover-choice", replica, "#" + why);
     failover.promoted = replica;
+    failover.chosenBy = replica.report;
     failover.enter(State.SEND_SLAVEOF_NOONE, clock.now());
     events.emit(Level.NOTICE, "+failover-state-send-slaveof-noone", replica);
   }
@@ -107,7 +108,7 @@ final class Promotion {
     Replica replica = failover.chosen();
     if (replica.role == Role.MASTER
         && !replica.isUnrelatedReplica()
-        && !replica.mayHaveLostData()
+        && !replica.report.isLoading()
         && clock.since(replica.reportedAt) < clock.period(Period.INFO)) {
       // That report came in TILT mode. The next one completes the promotion.
       return;
@@ -121,9 +122,22 @@ final class Promotion {
       failover.obstacle = Handovers.MASTER_LOST;
       failover.enter(State.SEND_SLAVEOF_NOONE, clock.now());
     } else if (handovers.isOverdue(master, failover)) {
-      handovers.cancel(master, failover);
+      handovers.cancel(master, failover, Handovers.LATE);
       abort(master, "-failover-abort-slave-timeout");
     }
+  }
+
+  /**
+   * Ends a failover whose replica has restarted with less data than it was chosen for. The other
+   * replicas would discard theirs to follow it.
+   */
+  void abandon(Master master, Failover failover) {
+    failover.obstacle = "the replica has restarted without some of its data";
+    if (failover.isHandingOver()) {
+      handovers.cancel(master, failover, failover.obstacle);
+    }
+    events.emit(Level.WARNING, "-stale-slave", failover.chosen(), "#" + failover.obstacle);
+    abort(master, "-failover-abort-no-good-slave");
   }
 
   /** Records the replica's promotion, after which the failover cannot be aborted. */

@@ -89,11 +89,6 @@ final class Replica extends Server {
     return master;
   }
 
-  /** Whether it had keys, and has restarted without showing that it still has them. */
-  boolean mayHaveLostData() {
-    return lastRecognized.keys() > 0 && !lastRecognized.runId().equals(report.runId());
-  }
-
   @Override
   String kind() {
     return Role.REPLICA.label();

@@ -218,7 +218,8 @@ class TargetedFailoverTest {
     target.extraInfo = "# Keyspace\r\n";
     target.isUp = true;
 
-    assertFails(21_000, "did not become the master in time");
+    assertFails(3_000, "has restarted without some of its data");
+    assertThat(master.received).contains("FAILOVER ABORT");
     assertThat(world.call("get-master-addr-by-name", "m").toString()).contains("10.0.0.1");
   }
 
