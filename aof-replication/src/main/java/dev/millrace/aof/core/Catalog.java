@@ -376,7 +376,7 @@ public final class Catalog implements AutoCloseable {
     extend(next);
   }
 
-  /** As {@link #replace}, for an AOF that keeps all files, so a reader's late pin does no harm. */
+  /** As {@link #replace}, for an AOF that keeps all files, so a reader's pin does no harm. */
   public void extend(AofFactory next) throws IOException {
     deletions.runExclusively(() -> replaceFiles(next));
   }

@@ -64,7 +64,10 @@ public final class DatasetSwitch {
       return false;
     }
 
-    /** Replaces the old AOF, which must no longer have a writer or any readers (law L5). */
+    /**
+     * Replaces the old AOF, which must no longer have a writer, nor readers unless it {@link
+     * #keepsOldFiles} (law L5).
+     */
     void replaceOldLog(ReplicationHistory history) throws IOException;
   }
 
@@ -188,7 +191,8 @@ public final class DatasetSwitch {
         case LEAVE_FORMER -> leaveOldLog();
         case AWAIT_READERS -> {
           SegmentedLog oldLog = log.oldLog();
-          if (oldLog != null) {
+          // A reader of files that stay is no obstacle, and a slow one would fail the switch.
+          if (oldLog != null && !log.keepsOldFiles()) {
             LogReaders.awaitNone(environment, oldLog, () -> {});
           }
           yield Step.REPLACE_FILES;

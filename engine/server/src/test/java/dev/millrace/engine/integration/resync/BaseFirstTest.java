@@ -4,8 +4,11 @@ import static dev.millrace.engine.integration.resync.BaseFirstOutage.offsetOf;
 import static dev.millrace.engine.integration.resync.BaseFirstOutage.state;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
 import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.core.Pin;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.engine.recovery.WriteTimesFile;
 import dev.millrace.engine.simulation.machine.Simulated;
@@ -23,6 +26,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A replica that is far behind loads its master's base, and then fetches what it has missed. */
 @Tag("slow")
 class BaseFirstTest {
+  @Simulated
+  @Test
+  void l3_aSlowReaderOfTheReplicasAofCostsNoHistory() {
+    BaseFirstOutage outage = new BaseFirstOutage();
+    SegmentedLog log = outage.replica.insight().storage().store().aof().current();
+    try (Pin pin = requireNonNull(log).pinForReader(0)) {
+      assertThat(pin).isNotNull();
+      outage.replica.follow(outage.master);
+
+      outage.assertCatchesUpHavingSkipped(outage.baseAt - outage.leftAt);
+    }
+  }
+
   @Simulated
   @Test
   void l2_theBaseReplacesTheExecutionAndTheAofEndsWithoutAGap() {
