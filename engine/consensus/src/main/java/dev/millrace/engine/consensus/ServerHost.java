@@ -344,8 +344,8 @@ final class ServerHost implements Host {
   }
 
   @Override
-  public boolean isStuck() {
-    return server.role().isStuck();
+  public boolean hasFailedCommand() {
+    return server.role().hasFailedCommand();
   }
 
   @Override

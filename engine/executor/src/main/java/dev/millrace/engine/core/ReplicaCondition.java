@@ -146,6 +146,14 @@ public final class ReplicaCondition {
     return stuckReason != null;
   }
 
+  /**
+   * Whether a command of the master has failed here. Without a master that state lasts, so an
+   * operator may force a promotion.
+   */
+  public boolean hasFailedCommand() {
+    return isStuck() || (lacksWrite && !isDiverged() && !loading.preventsPromotion());
+  }
+
   /** The failed command and its error; null unless {@link #isStuck}. */
   public @Nullable String stuckReason() {
     return stuckReason;

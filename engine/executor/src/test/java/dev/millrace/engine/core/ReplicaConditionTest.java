@@ -26,6 +26,18 @@ class ReplicaConditionTest {
   }
 
   @Test
+  void aReplicaThatLacksAWriteMayBeForcedUntilItsRepairReplacesTheDataset() {
+    assertThat(condition.hasFailedCommand()).isFalse();
+    condition.lostWrite("SET");
+    assertThat(condition.hasFailedCommand()).isTrue();
+    loading.begin(Loading.Kind.BLOCKING, 1, 0);
+    assertThat(condition.hasFailedCommand()).isFalse();
+    condition.diverged();
+    loading.end();
+    assertThat(condition.hasFailedCommand()).isFalse();
+  }
+
+  @Test
   void l5_aHalfAppliedTransactionShouldMakeTheDatasetUnusable() {
     condition.torn("why", 7);
     condition.stuck("another reason", 7);

@@ -206,13 +206,13 @@ final class ReplicaRole implements Role {
   }
 
   @Override
-  public boolean isStuck() {
-    return condition.isStuck();
+  public boolean hasFailedCommand() {
+    return condition.hasFailedCommand();
   }
 
   @Override
   public boolean isHidden() {
-    return isReplica() && (isStuck() || isDelayed());
+    return isReplica() && (condition.isStuck() || isDelayed());
   }
 
   /** True from the setting of a delay until the writes that it held back have been applied. */

@@ -56,8 +56,8 @@ public interface Host {
   /** Whether the dataset is complete and not being replaced, and replication is not stuck. */
   boolean mayBePromoted();
 
-  /** Whether replication has stopped at a command that this node cannot execute. */
-  boolean isStuck();
+  /** Whether this node has stopped at a command of the leader that failed, or has skipped one. */
+  boolean hasFailedCommand();
 
   /** Whether this node's disk is known to be full or to have failed. */
   boolean isDiskFailing();

@@ -98,7 +98,7 @@ public final class Takeover {
           "ERR "
               + obstacle(group)
               + ", so a takeover could lose acknowledged writes. TAKEOVER FORCE accepts that");
-    } else if (!host.mayBePromoted() && !host.isStuck()) {
+    } else if (!host.mayBePromoted() && !host.hasFailedCommand()) {
       end(false, "TRYAGAIN This node is replacing its dataset and has no complete one");
     } else {
       success = "OK " + loss(group);

@@ -148,7 +148,7 @@ class StubHost implements Host {
   }
 
   @Override
-  public boolean isStuck() {
+  public boolean hasFailedCommand() {
     return false;
   }
 

@@ -74,10 +74,10 @@ public interface Role {
   void keepData(Client sentinel, long millis);
 
   /**
-   * Whether this replica has stopped at a command that it cannot execute. It will never catch up,
-   * so only an operator may promote it.
+   * Whether this replica has stopped at a command that it cannot execute, or has skipped a write
+   * that failed. Only an operator may promote it.
    */
-  boolean isStuck();
+  boolean hasFailedCommand();
 
   /**
    * Whether this replica is delayed or stuck. Its data is old and will not catch up, so Sentinel
