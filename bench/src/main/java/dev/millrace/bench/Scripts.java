@@ -4,6 +4,7 @@ import dev.millrace.bench.applications.ApplicationsRun;
 import dev.millrace.bench.commands.CommandsRun;
 import dev.millrace.bench.comparison.ComparisonCommand;
 import dev.millrace.bench.latency.LatencyCommand;
+import dev.millrace.bench.latency.SentinelQuota;
 import dev.millrace.bench.replication.ReplicationRuns;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.sidebyside.Allocation;
@@ -44,6 +45,7 @@ public final class Scripts {
           case "latency" -> LatencyCommand.takeMode(options);
           case "memory" -> new CollectionMemory();
           case "replication" -> ReplicationRuns.all();
+          case "sentinel-quota" -> new SentinelQuota(checkout);
           case "side-by-side" -> new SideBySide();
           default -> throw new IllegalArgumentException("no script " + arguments.getFirst());
         };

@@ -28,7 +28,7 @@ final class CpuQuota implements Closeable {
       return find(
               Files.readAllLines(Path.of("/proc/self/mounts")),
               Files.readAllLines(Path.of("/proc/self/cgroup")))
-          .orElseThrow(() -> new IOException("--cpu-quota needs cgroups, and none is mounted"));
+          .orElseThrow(() -> new IOException("a CPU quota needs cgroups, and none is mounted"));
     }
 
     /** Finds the parent cgroup from {@code /proc/self/mounts} and {@code /proc/self/cgroup}. */
@@ -98,7 +98,7 @@ final class CpuQuota implements Closeable {
 
   private static IOException refusal(Parent parent, IOException cause) {
     return new IOException(
-        "--cpu-quota cannot create a cgroup with a CPU limit in "
+        "cannot create a cgroup with a CPU limit in "
             + parent.directory
             + "; run as root, or in a delegated cgroup with the cpu controller ("
             + cause

@@ -44,7 +44,7 @@ class CpuQuotaTest {
     for (Path directory : List.of(plain, plain.resolve("missing"))) {
       assertThatIOException()
           .isThrownBy(() -> new CpuQuota(new Parent(directory, version), 1))
-          .withMessageContainingAll("--cpu-quota", directory.toString(), "run as root");
+          .withMessageContainingAll("a CPU limit", directory.toString(), "run as root");
     }
     assertThat(plain).isEmptyDirectory();
   }

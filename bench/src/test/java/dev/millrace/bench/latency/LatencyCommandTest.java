@@ -117,7 +117,7 @@ class LatencyCommandTest {
     if (run.status() == ExitCode.OK) {
       assertThat(cell(run.report(), "Latency and CPU time", "20,000/s", 6)).isBetween(1.0, 7.0);
     } else {
-      run.failure("--cpu-quota cannot create a cgroup");
+      run.failure("cannot create a cgroup");
     }
     assertThat(list(parent)).isSubsetOf(before);
   }
