@@ -129,7 +129,8 @@ final class Promotion {
 
   /**
    * Ends a failover whose replica has restarted with less data than it was chosen for. The other
-   * replicas would discard theirs to follow it.
+   * replicas would discard theirs to follow it. The next failover need not wait, because each such
+   * end takes another restart.
    */
   void abandon(Master master, Failover failover) {
     failover.obstacle = "the replica has restarted without some of its data";
@@ -138,6 +139,7 @@ final class Promotion {
     }
     events.emit(Level.WARNING, "-stale-slave", failover.chosen(), "#" + failover.obstacle);
     abort(master, "-failover-abort-no-good-slave");
+    master.failoverAt = Clock.NEVER;
   }
 
   /** Records the replica's promotion, after which the failover cannot be aborted. */

@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Selects the replica to promote. Replicas with writes that the master has lost come first, and
- * then those that share its replication history. Ties are broken by lowest priority number, highest
- * applied offset, an AOF without a gap, highest fsynced offset, and smallest run ID. A stale
- * replica is selected only at an operator's request.
+ * then those that share its replication history and have lost none of it. Ties are broken by lowest
+ * priority number, highest applied offset, an AOF without a gap, highest fsynced offset, and
+ * smallest run ID. A stale replica is selected only at an operator's request.
  */
 final class ReplicaChoice {
   private static final int MAX_MISSED_PINGS = 5;
@@ -133,10 +133,19 @@ final class ReplicaChoice {
     return histories.stream().max(comparing(one -> counts.get(one.id()))).orElse(last);
   }
 
+  /**
+   * What one that has restarted as a master had as a replica. It reports no age by which the
+   * promotion rule could refuse it.
+   */
+  private static long formerOffset(Replica replica) {
+    return replica.role == Role.MASTER ? replica.report.following().offset() : -1;
+  }
+
   private static List<Criterion> criteria(Master master, List<Replica> candidates) {
     Restart restart = master.restart;
     History history = history(master, candidates);
     ToLongFunction<Replica> common = replica -> replica.report.history().commonWith(history);
+    long most = candidates.stream().mapToLong(common).max().orElse(0);
     return List.of(
         new Criterion(
             "it has writes that the master has lost",
@@ -147,6 +156,9 @@ final class ReplicaChoice {
         new Criterion(
             "it shares the master's replication history",
             comparing(one -> common.applyAsLong(one) < 0)),
+        new Criterion(
+            "it has writes that the other has lost in a restart",
+            comparing(one -> common.applyAsLong(one) < Math.min(most, formerOffset(one)))),
         new Criterion(
             "its replica-priority is lower",
             comparingInt(one -> one.report.following().priority())),

@@ -22,6 +22,7 @@ class RestartDuringPromotionTest {
   @BeforeEach
   void beginTheFailoverAndRestartTheReplica() {
     chosen.extraInfo = "slave_priority:1\r\n" + KEYS;
+    other.offset -= 100;
     world.advance(3_000);
     master.stop();
     world.advance(2_500);
@@ -38,11 +39,11 @@ class RestartDuringPromotionTest {
   }
 
   private void assertIsPromoted(boolean isPromoted) {
-    world.advance(2_500);
+    world.advance(4_000);
     assertThat(world.events)
         .filteredOn(event -> event.startsWith("+promoted-slave"))
         .hasSize(isPromoted ? 1 : 0);
-    assertThat(other.takeReceived("SLAVEOF 10.0.0.2")).hasSize(isPromoted ? 1 : 0);
+    assertThat(other.received.contains("SLAVEOF 10.0.0.2 6379")).isEqualTo(isPromoted);
   }
 
   @Test
@@ -74,6 +75,15 @@ class RestartDuringPromotionTest {
     chosen.offset /= 2;
     assertIsPromoted(false);
     assertThat(world.events).anyMatch(event -> event.matches("-stale-slave .*has restarted .*"));
+    assertThat(other.received).contains("SLAVEOF NO ONE");
+    assertThat(chosen.received).doesNotContain("SLAVEOF NO ONE");
+  }
+
+  @Test
+  void oneWithAnOlderDumpIsPromotedAtOnceIfNoOtherHasMore() {
+    chosen.promote();
+    chosen.offset -= 14;
+    assertIsPromoted(true);
   }
 
   @Test
@@ -86,10 +96,10 @@ class RestartDuringPromotionTest {
 
   @Test
   void anOperatorCanPromoteAnEmptyOneIfNoOtherIsLeft() {
+    other.stop();
     loseAllData();
     chosen.promote();
     assertIsPromoted(false);
-    other.stop();
     world.advance(2_500);
 
     assertThat(world.call("failover", "m")).isEqualTo(SentinelQueries.OK);
