@@ -83,6 +83,9 @@ public final class ConfigRewriter {
     } else if (directive.equals(persistence.save) || directive.equals(persistence.appendonly)) {
       // Whether these two are set at all decides what a shutdown saves and what a start loads.
       force = !directive.isInherited() && (directive.isExplicit() || !directive.isDefault());
+    } else if (directive.isSensitive() && directive.isInherited()) {
+      // A copy would outlast a change of the password in the included file.
+      force = false;
     } else {
       return directive.fileLines();
     }

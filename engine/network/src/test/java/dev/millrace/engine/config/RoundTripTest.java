@@ -113,6 +113,17 @@ class RoundTripTest {
     assertThat(explicitOf(afterRewrite(config, file))).isEqualTo(explicitOf(config));
   }
 
+  @Test
+  void aPasswordOfAnIncludedFileShouldStayThere(@TempDir Path directory) throws Exception {
+    String file =
+        "include "
+            + Files.writeString(directory.resolve("a.conf"), "requirepass s3cr\nmasterauth s3cr");
+    Config config = new Config();
+    assertThat(loads(config, file)).isTrue();
+
+    assertThat(new ConfigRewriter(config, List.of(), false).rewritten(file)).doesNotContain("s3cr");
+  }
+
   private static Config afterRewrite(Config config, String file) {
     Config read = new Config();
     assertThat(loads(read, new ConfigRewriter(config, List.of(), false).rewritten(file))).isTrue();
