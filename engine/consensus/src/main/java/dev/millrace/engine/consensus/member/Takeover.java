@@ -132,6 +132,9 @@ public final class Takeover {
     if (member.isMemberOf(group) && host.end() < group.committed()) {
       return "This node's data is older than the commit offset that the voters have recorded";
     }
+    if (host.hasFailedCommand()) {
+      return "A command of the leader has failed on this node";
+    }
     if (member.mayLead(group) && member.needsRollCall(group)) {
       return "This node has restarted and cannot tell yet whether another in-sync replica has more";
     }
