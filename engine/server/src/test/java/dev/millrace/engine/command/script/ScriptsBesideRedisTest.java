@@ -119,6 +119,12 @@ class ScriptsBesideRedisTest {
     compare("types.txt");
   }
 
+  /** Not quick, because conda-forge's Redis 7.0 lacks the security fixes of Debian's. */
+  @Test
+  void theSandboxShouldBeAsStrictAsThatOfRedis() throws Exception {
+    compare("sandbox.txt");
+  }
+
   @Test
   void functionCommandsShouldReplyAsInRedis() throws Exception {
     compare("functions.txt");
