@@ -218,8 +218,11 @@ class AofCommandsTest {
     flip(segments().getFirst(), 500);
     CommandLineRun run = CommandLineRun.of("aof", "verify", data);
     assertThat(run.status()).isEqualTo(1);
+    // The range that one checksum covers begins at the last fsync before the flipped byte.
+    String[] range =
+        run.out().replaceAll("(?s).*up to (\\d+).*byte: \\D+(\\d+).*", "$2 $1").split(" ", -1);
+    assertThat(500L).isBetween(Long.parseLong(range[0]), Long.parseLong(range[1]) - 1);
     assertThat(run.out())
-        .contains("First corrupt byte: replication offset 0")
         .contains("The corruption is before the base at " + baseOffset())
         .doesNotContain("truncate");
   }
