@@ -82,7 +82,7 @@ final class ServerCheck {
           "scripts",
           scripts + " cached: EVALSHA gets NOSCRIPT until clients load them again");
     }
-    if (!isMillrace(info)) {
+    if (!info.isMillrace()) {
       chooseNext(address, info);
     }
     return directives == null || directives.isEmpty() || users == null
@@ -108,16 +108,12 @@ final class ServerCheck {
   }
 
   private static String product(InfoText info) {
-    if (isMillrace(info)) {
+    if (info.isMillrace()) {
       return "Millrace " + info.text("millrace_version");
     }
     return isValkey(info)
         ? "Valkey " + info.text("valkey_version")
         : "Redis " + info.text("redis_version");
-  }
-
-  private static boolean isMillrace(InfoText info) {
-    return !info.text("millrace_version").isEmpty();
   }
 
   static boolean isValkey(InfoText info) {

@@ -29,9 +29,7 @@ record DigestDialects(List<String> all) {
     if (!info.text("valkey_version").isEmpty()) {
       return new DigestDialects(List.of(VALKEY));
     }
-    boolean isOld =
-        !info.text("millrace_version").isEmpty()
-            || info.text("redis_version").matches("([0-6]|7\\.0)\\..*");
+    boolean isOld = info.isMillrace() || info.text("redis_version").matches("([0-6]|7\\.0)\\..*");
     return new DigestDialects(List.of(isOld ? REDIS_7_0 : REDIS_7_2));
   }
 

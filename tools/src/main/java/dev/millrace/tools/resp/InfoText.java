@@ -34,6 +34,10 @@ public final class InfoText {
     return text("redis_version").matches("[1-6]\\..*");
   }
 
+  public boolean isMillrace() {
+    return !text("millrace_version").isEmpty();
+  }
+
   /** Returns a field's value as a number. */
   public long number(String field) throws IOException {
     String text = text(field);
