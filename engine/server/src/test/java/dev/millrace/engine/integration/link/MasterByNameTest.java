@@ -52,7 +52,7 @@ class MasterByNameTest {
     try (ServerSocket master = listen("127.0.0.1", 0);
         LiveServer replica = LiveServer.startWithHosts(hosts)) {
       replica.client().text("REPLICAOF", "db.example", master.getLocalPort());
-      await().until(() -> replica.log().contains("UnknownHost"));
+      await().until(() -> replica.log().contains("cannot resolve the host name db.example"));
       Files.writeString(hosts, "127.0.0.1 db.example\n");
 
       master.setSoTimeout(6000);
