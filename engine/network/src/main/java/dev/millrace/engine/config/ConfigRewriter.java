@@ -34,6 +34,9 @@ public final class ConfigRewriter {
   private final Set<String> multiLineDirectives = new HashSet<>();
   private final Set<String> leftover = new HashSet<>();
 
+  /** The lines that a rewrite leaves to the included files. */
+  private final List<String> includedLines = new ArrayList<>();
+
   /**
    * Captures the current value of every directive.
    *
@@ -42,15 +45,7 @@ public final class ConfigRewriter {
    * @param all whether to also write directives that have their default value
    */
   public ConfigRewriter(Config config, List<String> users, boolean all) {
-    currentLines.put(
-        USER,
-        users.stream()
-            // A user may be defined only once, so those of an included file stay there.
-            .filter(line -> !config.includedUsers().contains(line.split(" ")[1]))
-            .map(line -> ConfigSyntax.join(List.of(line.split(" "))))
-            .map(line -> new Directive.FileLine(line, true))
-            .toList());
-    nameByAlias.put(USER, USER);
+    captureUsers(users, config);
     for (Directive directive : config.all()) {
       if (directive.isInapplicable()) {
         leftover.add(directive.name());
@@ -65,6 +60,9 @@ public final class ConfigRewriter {
       for (Directive.FileLine line : lines) {
         String lineKey = lineKey(directive.name(), List.of(line.text().split(" ", 3)));
         currentLines.computeIfAbsent(lineKey, _ -> new ArrayList<>()).add(line);
+        if (directive.isInherited() && !line.force()) {
+          includedLines.add(line.text());
+        }
       }
       nameByAlias.put(directive.name(), directive.name());
       String alias = directive.alias();
@@ -73,6 +71,22 @@ public final class ConfigRewriter {
       }
     }
     nameByAlias.putAll(OtherVersions.names());
+  }
+
+  private void captureUsers(List<String> users, Config config) {
+    List<Directive.FileLine> own = new ArrayList<>();
+    for (String user : users) {
+      List<String> words = List.of(user.split(" "));
+      String line = ConfigSyntax.join(words);
+      // A user may be defined only once, so those of an included file stay there.
+      if (config.includedUsers().contains(words.get(1))) {
+        includedLines.add(line);
+      } else {
+        own.add(new Directive.FileLine(line, true));
+      }
+    }
+    currentLines.put(USER, own);
+    nameByAlias.put(USER, USER);
   }
 
   private static List<Directive.FileLine> linesOf(
@@ -96,14 +110,14 @@ public final class ConfigRewriter {
 
   /** Writes the captured values to the configuration file, using {@link RewrittenFile}. */
   public void write(Path file) throws IOException {
-    String old;
+    String content;
     try {
-      old = WrittenText.read(file);
+      content = rewritten(WrittenText.read(file));
     } catch (NoSuchFileException gone) {
-      old = "";
+      // Its include lines are gone too, and the next start must not be without a password.
+      content = rewritten("") + join(includedLines);
     }
-    byte[] content = rewritten(old).getBytes(StandardCharsets.ISO_8859_1);
-    RewrittenFile.write(file, content);
+    RewrittenFile.write(file, content.getBytes(StandardCharsets.ISO_8859_1));
   }
 
   /** Returns the rewritten file content. */
