@@ -49,6 +49,9 @@ final class Replica extends Server {
   /** For a former master, the time at which this Sentinel stopped directing clients to it. */
   long announcedUntil = Clock.NEVER;
 
+  /** The offset for which a failover chose it, if it then restarted with less; otherwise -1. */
+  long offsetBeforeRestart = -1;
+
   /** When this replica last reported a change of master. */
   long masterSince;
 

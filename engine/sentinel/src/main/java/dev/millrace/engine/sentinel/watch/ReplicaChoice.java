@@ -134,11 +134,12 @@ final class ReplicaChoice {
   }
 
   /**
-   * What one that has restarted as a master had as a replica. It reports no age by which the
-   * promotion rule could refuse it.
+   * What a replica had before its restart, or -1. A master and a stock replica then report no age
+   * by which the promotion rule could refuse them.
    */
   private static long formerOffset(Replica replica) {
-    return replica.role == Role.MASTER ? replica.report.following().offset() : -1;
+    long asReplica = replica.role == Role.MASTER ? replica.report.following().offset() : -1;
+    return Math.max(asReplica, replica.offsetBeforeRestart);
   }
 
   private static List<Criterion> criteria(Master master, List<Replica> candidates) {

@@ -80,6 +80,14 @@ class RestartDuringPromotionTest {
   }
 
   @Test
+  void l5_oneThatReturnsAsAReplicaWithAnOlderDumpIsNotChosenAgainForItsPriority() {
+    chosen.offset /= 2;
+    assertIsPromoted(false);
+    assertThat(other.received).contains("SLAVEOF NO ONE");
+    assertThat(chosen.received).doesNotContain("SLAVEOF NO ONE");
+  }
+
+  @Test
   void oneWithAnOlderDumpIsPromotedAtOnceIfNoOtherHasMore() {
     chosen.promote();
     chosen.offset -= 14;
