@@ -305,6 +305,21 @@ class MemberTest {
   }
 
   @Test
+  void aNodeOnWhichAWriteHasFailedShouldLeadOnlyByForce() {
+    followOther();
+    host.isComplete = false;
+    Member member = node("id");
+    ticks(member, 50);
+    assertThat(takeOver(member, Takeover.Mode.FORCE)).startsWith("TRYAGAIN");
+
+    host.hasFailedCommand = true;
+    assertThat(takeOver(member, Takeover.Mode.SAFE)).startsWith("ERR").contains("has failed");
+    assertThat(host.leads).isFalse();
+    assertThat(takeOver(member, Takeover.Mode.FORCE)).startsWith("OK");
+    assertThat(host.leads).isTrue();
+  }
+
+  @Test
   void aForcedTakeoverOnTheLeaderShouldRecreateTheGroupOnWipedVoters() {
     Member member = node("");
     ticks(member, 15);

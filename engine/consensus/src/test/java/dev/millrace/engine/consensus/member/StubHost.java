@@ -19,6 +19,7 @@ class StubHost implements Host {
   long received = -1;
   boolean hasData;
   boolean isComplete = true;
+  boolean hasFailedCommand;
   boolean isDiskLost;
   long lastHeard;
   long silence = -1;
@@ -149,7 +150,7 @@ class StubHost implements Host {
 
   @Override
   public boolean hasFailedCommand() {
-    return false;
+    return hasFailedCommand;
   }
 
   @Override
