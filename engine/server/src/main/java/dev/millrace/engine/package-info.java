@@ -25,7 +25,9 @@
  *   <li>{@code lua-close}: frees a Lua state that has been replaced.
  *   <li>{@code prepared-pages}: maps memory before the allocator needs it (decision 0012).
  *   <li>{@code accept-*}: accepts the clients of one listening socket.
- *   <li>{@code tls-handshake}: computes TLS handshakes, one step at a time.
+ *   <li>{@code tls-handshake}: computes TLS handshakes, one step at a time. {@code tls-timeout}
+ *       ends those that stall.
+ *   <li>{@code supervision}: tells systemd what the server is doing.
  *   <li>{@code millrace-certificates}: reloads certificates for {@code tls-auto-reload-interval}.
  *   <li>{@code millrace-times}: records the replication offset over time, for point-in-time
  *       recovery.
@@ -36,6 +38,7 @@
  *   <li>{@code http-*}, {@code changes}: serve the HTTP port and the change stream, each in its
  *       plugin.
  *   <li>{@code changes-snapshot}: converts a base for a snapshot of the change stream.
+ *   <li>{@code bus listener}, {@code slot-import}: belong to the cluster plugin.
  *   <li>{@code to-voters}, {@code to-voter}, {@code to-node}, {@code voter-health-*}, {@code
  *       consensus-*}, {@code check-voter}: belong to the consensus plugin.
  * </ul>
