@@ -59,6 +59,7 @@ public final class Config {
   private final Set<String> notices = new LinkedHashSet<>();
   private final Set<String> warnings = new LinkedHashSet<>();
   private @Nullable Path file;
+  private String loadedText = "";
 
   /** Creates the default configuration of a standalone server. */
   public Config() {
@@ -236,8 +237,14 @@ public final class Config {
     return file;
   }
 
-  void file(Path absolutePath) {
+  /** What that file held at the start; empty without one. */
+  String loadedText() {
+    return loadedText;
+  }
+
+  void file(Path absolutePath, String text) {
     this.file = absolutePath;
+    this.loadedText = text;
   }
 
   /**

@@ -59,8 +59,9 @@ public final class ConfigLoader {
     if (path != null) {
       Path absolute =
           config.persistence.directory().getFileSystem().getPath(path).toAbsolutePath().normalize();
-      content.append(read(absolute, path)).append('\n');
-      config.file(absolute);
+      String text = read(absolute, path);
+      content.append(text).append('\n');
+      config.file(absolute, text);
     }
     if (arguments.readsStandardInput()) {
       try {

@@ -33,9 +33,7 @@ public final class ConfigRewriter {
   private final Map<String, String> nameByAlias = new HashMap<>();
   private final Set<String> multiLineDirectives = new HashSet<>();
   private final Set<String> leftover = new HashSet<>();
-
-  /** The lines that a rewrite leaves to the included files. */
-  private final List<String> includedLines = new ArrayList<>();
+  private final String loadedText;
 
   /**
    * Captures the current value of every directive.
@@ -45,7 +43,16 @@ public final class ConfigRewriter {
    * @param all whether to also write directives that have their default value
    */
   public ConfigRewriter(Config config, List<String> users, boolean all) {
-    captureUsers(users, config);
+    loadedText = config.loadedText();
+    currentLines.put(
+        USER,
+        users.stream()
+            // A user may be defined only once, so those of an included file stay there.
+            .filter(line -> !config.includedUsers().contains(line.split(" ")[1]))
+            .map(line -> ConfigSyntax.join(List.of(line.split(" "))))
+            .map(line -> new Directive.FileLine(line, true))
+            .toList());
+    nameByAlias.put(USER, USER);
     for (Directive directive : config.all()) {
       if (directive.isInapplicable()) {
         leftover.add(directive.name());
@@ -60,9 +67,6 @@ public final class ConfigRewriter {
       for (Directive.FileLine line : lines) {
         String lineKey = lineKey(directive.name(), List.of(line.text().split(" ", 3)));
         currentLines.computeIfAbsent(lineKey, _ -> new ArrayList<>()).add(line);
-        if (directive.isInherited() && !line.force()) {
-          includedLines.add(line.text());
-        }
       }
       nameByAlias.put(directive.name(), directive.name());
       String alias = directive.alias();
@@ -71,22 +75,6 @@ public final class ConfigRewriter {
       }
     }
     nameByAlias.putAll(OtherVersions.names());
-  }
-
-  private void captureUsers(List<String> users, Config config) {
-    List<Directive.FileLine> own = new ArrayList<>();
-    for (String user : users) {
-      List<String> words = List.of(user.split(" "));
-      String line = ConfigSyntax.join(words);
-      // A user may be defined only once, so those of an included file stay there.
-      if (config.includedUsers().contains(words.get(1))) {
-        includedLines.add(line);
-      } else {
-        own.add(new Directive.FileLine(line, true));
-      }
-    }
-    currentLines.put(USER, own);
-    nameByAlias.put(USER, USER);
   }
 
   private static List<Directive.FileLine> linesOf(
@@ -110,14 +98,15 @@ public final class ConfigRewriter {
 
   /** Writes the captured values to the configuration file, using {@link RewrittenFile}. */
   public void write(Path file) throws IOException {
-    String content;
+    String old;
     try {
-      content = rewritten(WrittenText.read(file));
+      old = WrittenText.read(file);
     } catch (NoSuchFileException gone) {
-      // Its include lines are gone too, and the next start must not be without a password.
-      content = rewritten("") + join(includedLines);
+      // Without its include and rename-command lines, the next start could let every client in.
+      old = loadedText;
     }
-    RewrittenFile.write(file, content.getBytes(StandardCharsets.ISO_8859_1));
+    byte[] content = rewritten(old).getBytes(StandardCharsets.ISO_8859_1);
+    RewrittenFile.write(file, content);
   }
 
   /** Returns the rewritten file content. */

@@ -37,6 +37,25 @@ class ConfigLoaderTest {
   }
 
   @Test
+  void aDeletedFileShouldBeRewrittenWithItsIncludesAndRenamedCommands() throws Exception {
+    String user = "user app on nopass ~* +@all";
+    String include =
+        "include " + Files.writeString(directory.resolve("a.conf"), "requirepass s3cr\n" + user);
+    String rename = "rename-command flushall \"\"";
+    Path file = Files.write(directory.resolve("r.conf"), List.of(include, rename, "hz 1"));
+    load("", file.toString(), "--hz", "2");
+    Files.delete(file);
+
+    for (int rewrite = 0; rewrite < 2; rewrite++) {
+      new ConfigRewriter(config, List.of(user), false).write(file);
+
+      assertThat(Files.readAllLines(file))
+          .startsWith(include, rename, "hz 2")
+          .noneMatch(line -> line.contains("s3cr") || line.equals(user));
+    }
+  }
+
+  @Test
   void shouldAcceptAnOptionValueThatStartsWithDashes() throws Exception {
     load("", "--requirepass", "--secret", "--save", "60", "1", "--appendonly", "no", "--save");
 

@@ -124,24 +124,6 @@ class RoundTripTest {
     assertThat(new ConfigRewriter(config, List.of(), false).rewritten(file)).doesNotContain("s3cr");
   }
 
-  @Test
-  void aFileThatWasDeletedShouldGetThePasswordsAndUsersThatItIncluded(@TempDir Path directory)
-      throws Exception {
-    String user = "user app on nopass ~* +@all";
-    String included = "requirepass s3cr\nappendonly no\n" + user;
-    Config config = new Config();
-    assertThat(loads(config, "include " + Files.writeString(directory.resolve("a.conf"), included)))
-        .isTrue();
-    Path file = directory.resolve("deleted.conf");
-
-    new ConfigRewriter(config, List.of(user), false).write(file);
-
-    Config read = new Config();
-    assertThat(loads(read, Files.readString(file))).isTrue();
-    assertThat(explicitOf(read)).isEqualTo(explicitOf(config));
-    assertThat(Files.readAllLines(file)).containsOnlyOnce(user, "requirepass \"s3cr\"");
-  }
-
   private static Config afterRewrite(Config config, String file) {
     Config read = new Config();
     assertThat(loads(read, new ConfigRewriter(config, List.of(), false).rewritten(file))).isTrue();
