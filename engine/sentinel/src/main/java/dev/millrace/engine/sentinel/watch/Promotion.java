@@ -134,7 +134,6 @@ final class Promotion {
    */
   void abandon(Master master, Failover failover) {
     failover.obstacle = "the replica has restarted without some of its data";
-    failover.chosen().offsetBeforeRestart = failover.chosenBy.following().offset();
     if (failover.isHandingOver()) {
       handovers.cancel(master, failover, failover.obstacle);
     }

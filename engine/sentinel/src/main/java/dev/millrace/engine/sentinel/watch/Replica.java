@@ -49,7 +49,10 @@ final class Replica extends Server {
   /** For a former master, the time at which this Sentinel stopped directing clients to it. */
   long announcedUntil = Clock.NEVER;
 
-  /** The offset for which a failover chose it, if it then restarted with less; otherwise -1. */
+  /**
+   * Its offset before a restart, until its link is up again; otherwise -1. A stock replica, or one
+   * that restarts as a master, reports no age by which the promotion rule could refuse it.
+   */
   long offsetBeforeRestart = -1;
 
   /** When this replica last reported a change of master. */

@@ -133,15 +133,6 @@ final class ReplicaChoice {
     return histories.stream().max(comparing(one -> counts.get(one.id()))).orElse(last);
   }
 
-  /**
-   * What a replica had before its restart, or -1. A master and a stock replica then report no age
-   * by which the promotion rule could refuse them.
-   */
-  private static long formerOffset(Replica replica) {
-    long asReplica = replica.role == Role.MASTER ? replica.report.following().offset() : -1;
-    return Math.max(asReplica, replica.offsetBeforeRestart);
-  }
-
   private static List<Criterion> criteria(Master master, List<Replica> candidates) {
     Restart restart = master.restart;
     History history = history(master, candidates);
@@ -159,7 +150,7 @@ final class ReplicaChoice {
             comparing(one -> common.applyAsLong(one) < 0)),
         new Criterion(
             "it has writes that the other has lost in a restart",
-            comparing(one -> common.applyAsLong(one) < Math.min(most, formerOffset(one)))),
+            comparing(one -> common.applyAsLong(one) < Math.min(most, one.offsetBeforeRestart))),
         new Criterion(
             "its replica-priority is lower",
             comparingInt(one -> one.report.following().priority())),

@@ -89,6 +89,9 @@ final class Reports {
         master.restart = new Restart(held, clock.now(), Clock.NEVER);
         boolean isLimited = master.settings.rebootDownAfter != 0;
         master.rebootingSince = isLimited ? clock.now() : Clock.NEVER;
+      } else if (server instanceof Replica replica) {
+        replica.offsetBeforeRestart =
+            Math.max(replica.offsetBeforeRestart, before.following().offset());
       }
     }
   }
@@ -102,6 +105,9 @@ final class Reports {
         && role == Role.REPLICA
         && (hasOtherMaster || replica.role != role)) {
       replica.masterSince = clock.now();
+    }
+    if (server instanceof Replica replica && role == Role.REPLICA && now.isLinkUp()) {
+      replica.offsetBeforeRestart = -1;
     }
     if (role != null && role != server.role) {
       server.role = role;
