@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /**
  * Measures the start and the first failover of three Sentinels that each have a CPU quota. They
@@ -38,6 +40,10 @@ public final class SentinelQuota implements Callable<Integer> {
   @Option(names = "--idle-seconds", description = "Time between the start and the failover.")
   private double idleSeconds = 20;
 
+  @SuppressWarnings("NullAway.Init") // Set by picocli.
+  @Spec
+  private CommandSpec spec;
+
   private final String launcher;
   private final Table table = new Table();
   private final List<CpuQuota> quotas = new ArrayList<>();
@@ -50,7 +56,7 @@ public final class SentinelQuota implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     for (int quota : millicores) {
-      System.err.println("Measuring " + quota + " millicores …");
+      spec.commandLine().getErr().println("Measuring " + quota + " millicores …");
       table.contender(quota + " millicores");
       Path files = ServerProcess.newDirectory("millrace-sentinels-");
       try (MeasuredServer master = new MeasuredServer(REDIS, List.of(), NO_SAVES);
@@ -70,7 +76,7 @@ public final class SentinelQuota implements Callable<Integer> {
         ServerProcess.delete(files);
       }
     }
-    System.out.print(table.markdown("Three Sentinels."));
+    spec.commandLine().getOut().append(table.markdown("Three Sentinels.")).flush();
     return 0;
   }
 
