@@ -50,10 +50,10 @@ final class Replica extends Server {
   long announcedUntil = Clock.NEVER;
 
   /**
-   * Its offset before a restart, until its link is up again; otherwise -1. A stock replica, or one
-   * that restarts as a master, reports no age by which the promotion rule could refuse it.
+   * The most that it had before a restart. A stock replica, or one that restarts as a master,
+   * reports no age by which the promotion rule could refuse it.
    */
-  long offsetBeforeRestart = -1;
+  History beforeRestart = History.UNKNOWN;
 
   /** When this replica last reported a change of master. */
   long masterSince;

@@ -15,10 +15,11 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the replica to promote. Replicas with writes that the master has lost come first, and
- * then those that share its replication history and have lost none of it. Ties are broken by lowest
- * priority number, highest applied offset, an AOF without a gap, highest fsynced offset, and
- * smallest run ID. A stale replica is selected only at an operator's request.
+ * Selects the replica to promote. Replicas with writes that the master has lost come first, then
+ * those that share its replication history, and then those with more of the writes that a replica
+ * has lost in a restart. Ties are broken by lowest priority number, highest applied offset, an AOF
+ * without a gap, highest fsynced offset, and smallest run ID. A stale replica is selected only at
+ * an operator's request.
  */
 final class ReplicaChoice {
   private static final int MAX_MISSED_PINGS = 5;
@@ -137,7 +138,12 @@ final class ReplicaChoice {
     Restart restart = master.restart;
     History history = history(master, candidates);
     ToLongFunction<Replica> common = replica -> replica.report.history().commonWith(history);
-    long most = candidates.stream().mapToLong(common).max().orElse(0);
+    long lostUpTo =
+        candidates.stream()
+            .filter(one -> common.applyAsLong(one) < one.beforeRestart.commonWith(history))
+            .mapToLong(one -> one.beforeRestart.commonWith(history))
+            .max()
+            .orElse(-1);
     return List.of(
         new Criterion(
             "it has writes that the master has lost",
@@ -149,8 +155,8 @@ final class ReplicaChoice {
             "it shares the master's replication history",
             comparing(one -> common.applyAsLong(one) < 0)),
         new Criterion(
-            "it has writes that the other has lost in a restart",
-            comparing(one -> common.applyAsLong(one) < Math.min(most, one.offsetBeforeRestart))),
+            "it has more of the writes that a replica has lost in a restart",
+            comparingLong(one -> -Math.min(common.applyAsLong(one), lostUpTo))),
         new Criterion(
             "its replica-priority is lower",
             comparingInt(one -> one.report.following().priority())),

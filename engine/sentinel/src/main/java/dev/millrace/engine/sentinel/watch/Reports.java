@@ -90,8 +90,10 @@ final class Reports {
         boolean isLimited = master.settings.rebootDownAfter != 0;
         master.rebootingSince = isLimited ? clock.now() : Clock.NEVER;
       } else if (server instanceof Replica replica) {
-        replica.offsetBeforeRestart =
-            Math.max(replica.offsetBeforeRestart, before.following().offset());
+        History history = replica.master().report.history();
+        if (before.history().commonWith(history) >= replica.beforeRestart.commonWith(history)) {
+          replica.beforeRestart = before.history();
+        }
       }
     }
   }
@@ -105,9 +107,6 @@ final class Reports {
         && role == Role.REPLICA
         && (hasOtherMaster || replica.role != role)) {
       replica.masterSince = clock.now();
-    }
-    if (server instanceof Replica replica && role == Role.REPLICA && now.isLinkUp()) {
-      replica.offsetBeforeRestart = -1;
     }
     if (role != null && role != server.role) {
       server.role = role;

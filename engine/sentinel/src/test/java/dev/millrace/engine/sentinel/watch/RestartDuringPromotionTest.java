@@ -81,7 +81,6 @@ class RestartDuringPromotionTest {
 
   @Test
   void l5_oneThatReturnsAsAReplicaWithAnOlderDumpIsNotChosenAgainForItsPriority() {
-    chosen.isLinkUp = false;
     chosen.offset /= 2;
     assertIsPromoted(false);
     assertThat(other.received).contains("SLAVEOF NO ONE");

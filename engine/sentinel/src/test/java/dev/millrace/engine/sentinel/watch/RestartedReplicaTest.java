@@ -2,6 +2,7 @@ package dev.millrace.engine.sentinel.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -12,10 +13,13 @@ class RestartedReplicaTest {
   private final FakeServer master = world.server("10.0.0.1", 6379);
   private final FakeServer preferred = world.server("10.0.0.2", 6379).follow(master);
   private final FakeServer other = world.server("10.0.0.3", 6379).follow(master);
+  private final FakeServer lagging = world.server("10.0.0.4", 6379).follow(master);
 
   @BeforeEach
   void restartThePreferredReplicaFromAnOlderDump() {
     preferred.extraInfo = "slave_priority:1\r\n";
+    lagging.extraInfo = "slave_priority:50\r\n";
+    lagging.offset /= 4;
     world.advance(3_000);
     preferred.stop();
     preferred.runId = "e".repeat(40);
@@ -24,23 +28,51 @@ class RestartedReplicaTest {
     preferred.isUp = true;
   }
 
-  private void assertIsChosenOnceTheMasterDies(FakeServer expected, FakeServer rejected) {
+  private void assertIsChosenOnceTheMasterDies(FakeServer expected) {
     master.stop();
     world.advance(4_000);
-    assertThat(expected.received).contains("SLAVEOF NO ONE");
-    assertThat(rejected.received).doesNotContain("SLAVEOF NO ONE");
+    assertThat(List.of(preferred, other, lagging))
+        .filteredOn(replica -> replica.received.contains("SLAVEOF NO ONE"))
+        .containsExactly(expected);
+  }
+
+  private void reconnect() {
+    world.advance(2_000);
+    preferred.isLinkUp = true;
+    world.advance(11_000);
   }
 
   @Test
   void l5_aReplicaThatStillHasThemIsChosen() {
-    assertIsChosenOnceTheMasterDies(other, preferred);
+    assertIsChosenOnceTheMasterDies(other);
   }
 
   @Test
-  void itsPriorityCountsAgainOnceItHasFollowedTheMaster() {
+  void l5_thatAlsoHoldsWhileItCatchesUp() {
+    reconnect();
+    assertIsChosenOnceTheMasterDies(other);
+  }
+
+  @Test
+  void l5_itStillPrecedesAReplicaThatHasLess() {
+    other.stop();
+    assertIsChosenOnceTheMasterDies(preferred);
+  }
+
+  @Test
+  void prioritiesCountAgainOnceItHasThemAgain() {
+    reconnect();
+    preferred.offset = other.offset;
+    other.offset += 100;
+    assertIsChosenOnceTheMasterDies(preferred);
+  }
+
+  @Test
+  void prioritiesCountAgainInANewReplicationHistory() {
     world.advance(2_000);
-    preferred.isLinkUp = true;
-    world.advance(11_000);
-    assertIsChosenOnceTheMasterDies(preferred, other);
+    List.of(master, preferred, other, lagging)
+        .forEach(server -> server.replicationId = "b".repeat(40));
+    reconnect();
+    assertIsChosenOnceTheMasterDies(preferred);
   }
 }
