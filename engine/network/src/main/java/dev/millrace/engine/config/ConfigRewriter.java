@@ -102,11 +102,11 @@ public final class ConfigRewriter {
     try {
       old = WrittenText.read(file);
     } catch (NoSuchFileException gone) {
-      // Without its include and rename-command lines, the next start could let every client in.
-      old = loadedText;
+      old = "";
     }
-    byte[] content = rewritten(old).getBytes(StandardCharsets.ISO_8859_1);
-    RewrittenFile.write(file, content);
+    // Without its include and rename-command lines, the next start could let every client in.
+    String content = rewritten(old.isBlank() ? loadedText : old);
+    RewrittenFile.write(file, content.getBytes(StandardCharsets.ISO_8859_1));
   }
 
   /** Returns the rewritten file content. */

@@ -11,6 +11,8 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ConfigLoaderTest {
   @TempDir Path directory;
@@ -36,15 +38,21 @@ class ConfigLoaderTest {
     assertThat(config.file()).isEqualTo(file);
   }
 
-  @Test
-  void aDeletedFileShouldBeRewrittenWithItsIncludesAndRenamedCommands() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aDeletedOrEmptiedFileShouldBeRewrittenWithItsIncludesAndRenamedCommands(boolean isDeleted)
+      throws Exception {
     String user = "user app on nopass ~* +@all";
     String include =
         "include " + Files.writeString(directory.resolve("a.conf"), "requirepass s3cr\n" + user);
     String rename = "rename-command flushall \"\"";
     Path file = Files.write(directory.resolve("r.conf"), List.of(include, rename, "hz 1"));
     load("", file.toString(), "--hz", "2");
-    Files.delete(file);
+    if (isDeleted) {
+      Files.delete(file);
+    } else {
+      Files.writeString(file, "\n");
+    }
 
     for (int rewrite = 0; rewrite < 2; rewrite++) {
       new ConfigRewriter(config, List.of(user), false).write(file);
