@@ -90,8 +90,9 @@ final class Reports {
         boolean isLimited = master.settings.rebootDownAfter != 0;
         master.rebootingSince = isLimited ? clock.now() : Clock.NEVER;
       } else if (server instanceof Replica replica) {
-        History history = replica.master().report.history();
-        if (before.history().commonWith(history) >= replica.beforeRestart.commonWith(history)) {
+        History masters = replica.master().report.history();
+        if (!replica.beforeRestart.isKnown()
+            || before.history().commonWith(masters) > replica.beforeRestart.commonWith(masters)) {
           replica.beforeRestart = before.history();
         }
       }

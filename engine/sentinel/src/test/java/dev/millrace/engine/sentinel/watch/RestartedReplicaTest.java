@@ -21,11 +21,15 @@ class RestartedReplicaTest {
     lagging.extraInfo = "slave_priority:50\r\n";
     lagging.offset /= 4;
     world.advance(3_000);
-    preferred.stop();
-    preferred.runId = "e".repeat(40);
-    preferred.offset /= 2;
-    preferred.isLinkUp = false;
-    preferred.isUp = true;
+    restartFromAnOlderDump(preferred);
+  }
+
+  private static void restartFromAnOlderDump(FakeServer replica) {
+    replica.stop();
+    replica.runId = "e".repeat(40);
+    replica.offset /= 2;
+    replica.isLinkUp = false;
+    replica.isUp = true;
   }
 
   private void assertIsChosenOnceTheMasterDies(FakeServer expected) {
@@ -51,6 +55,28 @@ class RestartedReplicaTest {
   void l5_thatAlsoHoldsWhileItCatchesUp() {
     reconnect();
     assertIsChosenOnceTheMasterDies(other);
+  }
+
+  @Test
+  void l5_thatAlsoHoldsIfTheSentinelHasNeverReachedTheMaster() {
+    FakeWorld late =
+        FakeWorld.watching(
+            "monitor m 10.0.0.1 6379 1",
+            "down-after-milliseconds m 5000",
+            "known-replica m 10.0.0.2 6379",
+            "known-replica m 10.0.0.3 6379");
+    FakeServer dead = late.server("10.0.0.1", 6379);
+    FakeServer restarted = late.server("10.0.0.2", 6379).follow(dead);
+    FakeServer intact = late.server("10.0.0.3", 6379).follow(dead);
+    restarted.extraInfo = "slave_priority:1\r\n";
+    dead.stop();
+    late.advance(2_000);
+    restartFromAnOlderDump(restarted);
+
+    late.advance(7_000);
+
+    assertThat(intact.received).contains("SLAVEOF NO ONE");
+    assertThat(restarted.received).doesNotContain("SLAVEOF NO ONE");
   }
 
   @Test
