@@ -47,9 +47,12 @@ final class RollCall {
 
   // The state of the current epoch's roll call.
   private long epoch;
-  private long since;
+  private long lastAnswer;
   private long nextPoll;
   private final Set<String> called = new HashSet<>();
+
+  /** Leaves out the time in which the voters did not reply, because no member could report then. */
+  private long waited;
 
   /**
    * The group's state, as returned for this node's latest proposal. That state went through the
@@ -119,7 +122,8 @@ final class RollCall {
   @Nullable Proposal next(Group known, long now) {
     if (epoch != known.epoch()) {
       epoch = known.epoch();
-      since = now;
+      lastAnswer = now;
+      waited = 0;
       step = Step.CALLING;
       called.clear();
       latest = null;
@@ -135,26 +139,26 @@ final class RollCall {
       return null;
     }
     nextPoll = now + timeout / POLLS_PER_TIMEOUT;
-    return hasTimedOut(known, now)
+    return hasTimedOut(known)
         ? new Proposal.Bypass(name, known.id(), epoch, self.node(), offset(known))
         : new Proposal.Stand(name, known.id(), epoch, self.node(), offset(known));
   }
 
-  private boolean hasTimedOut(Group known, long now) {
+  private boolean hasTimedOut(Group known) {
     List<String> awaited = awaited(known);
     List<String> addresses = awaited.stream().map(node -> known.members().get(node)).toList();
     // If another member has more data, double this node's timeout, so that the other member stands
     // for election first.
     boolean isBehind = awaited.stream().anyMatch(other -> known.reported(other) > offset(known));
     long waitNanos = Math.min(WAIT_TIMEOUTS * timeout, WAIT_MAX_NANOS) * (isBehind ? 2 : 1);
-    if (now - since >= waitNanos) {
+    if (waited >= waitNanos) {
       self.warn(
           "Standing for election without the in-sync replicas "
               + addresses
               + ". If they have writes that this node lacks, they will keep them and not follow");
       return true;
     }
-    if (now - since >= 2 * timeout) {
+    if (waited >= 2 * timeout) {
       self.warn(
           "This node has restarted and waits up to "
               + TimeUnit.NANOSECONDS.toSeconds(waitNanos)
@@ -173,6 +177,9 @@ final class RollCall {
       return;
     }
     latest = group;
+    long now = host.nanos();
+    waited += Math.min(now - lastAnswer, timeout);
+    lastAnswer = now;
     if (proposal instanceof Proposal.Bypass) {
       step = Step.BYPASSING;
     } else if (proposal instanceof Proposal.Stand stand && stand.offset() == Group.UNREPORTED) {

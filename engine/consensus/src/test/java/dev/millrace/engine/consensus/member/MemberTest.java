@@ -203,6 +203,21 @@ class MemberTest {
   }
 
   @Test
+  void theWaitForAnotherNodeShouldNotRunOutWhileTheVotersAreUnreachable() {
+    followOther();
+    Member member = restarted(50);
+    ticks(member, 50);
+    voters.areReachable = false;
+    ticks(member, 400);
+    voters.areReachable = true;
+    ticks(member, 200);
+    assertThat(host.leads).isFalse();
+
+    ticks(member, 150);
+    assertThat(host.leads).isTrue();
+  }
+
+  @Test
   void aForcedTakeoverShouldPromoteARestartedNodeImmediately() {
     followOther();
     assertThat(takeOver(restarted(50), Takeover.Mode.FORCE)).startsWith("OK leading from offset");
