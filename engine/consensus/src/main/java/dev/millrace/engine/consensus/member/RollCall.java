@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RollCall {
   private static final int WAIT_TIMEOUTS = 30;
-  private static final long WAIT_MAX_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long TIMEOUT_MAX_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int POLLS_PER_TIMEOUT = 10;
 
   private enum Step {
@@ -65,7 +65,7 @@ final class RollCall {
     this.name = name;
     this.self = self;
     this.host = host;
-    this.timeout = timeout;
+    this.timeout = Math.min(timeout, TIMEOUT_MAX_NANOS);
     epochAtStart = self.identity().epoch();
   }
 
@@ -150,7 +150,7 @@ final class RollCall {
     // If another member has more data, double this node's timeout, so that the other member stands
     // for election first.
     boolean isBehind = awaited.stream().anyMatch(other -> known.reported(other) > offset(known));
-    long waitNanos = Math.min(WAIT_TIMEOUTS * timeout, WAIT_MAX_NANOS) * (isBehind ? 2 : 1);
+    long waitNanos = WAIT_TIMEOUTS * timeout * (isBehind ? 2 : 1);
     if (waited >= waitNanos) {
       self.warn(
           "Standing for election without the in-sync replicas "

@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests one node against fake voters that reply immediately. */
 class MemberTest {
@@ -202,18 +204,23 @@ class MemberTest {
     assertThat(Group.of(group().tokens())).isEqualTo(group());
   }
 
-  @Test
-  void theWaitForAnotherNodeShouldNotRunOutWhileTheVotersAreUnreachable() {
+  @ParameterizedTest
+  @ValueSource(ints = {1_000, 30_000})
+  void theWaitForAnotherNodeShouldNotRunOutWhileTheVotersAreUnreachable(int timeoutMillis) {
     followOther();
-    Member member = restarted(50);
-    ticks(member, 50);
+    Member member =
+        new Member("g", timeoutMillis, new NodeIdentity("self", 2, "id", 1), host, voters);
+    for (int i = 0; i < 1_000 && !group().candidates().containsKey("other"); i++) {
+      ticks(member, 1);
+    }
+    assertThat(group().candidates()).containsKey("other");
     voters.areReachable = false;
     ticks(member, 400);
     voters.areReachable = true;
     ticks(member, 200);
     assertThat(host.leads).isFalse();
 
-    ticks(member, 150);
+    ticks(member, 150 + timeoutMillis / 50);
     assertThat(host.leads).isTrue();
   }
 
