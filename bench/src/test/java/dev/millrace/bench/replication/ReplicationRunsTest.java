@@ -178,8 +178,10 @@ class ReplicationRunsTest {
 
   @Test
   void shouldFailARaceThatMeasuresAFullSync() {
-    Contender smallBacklog = Contender.parse("Small=redis-server --repl-backlog-size 16kb");
-    runWithFirst(smallBacklog, "race --only set --keys 100 --writes 20000 --rounds 1" + PAIRS)
+    ScriptRun.of(
+            "replication race --only set --keys 100 --writes 20000 --rounds 1" + PAIRS,
+            "--also",
+            "Small=redis-server --repl-backlog-size 16kb")
         .failure("Small needed a full sync");
   }
 
